@@ -122,6 +122,7 @@ func (d *dataRun) importAndShard(ctx context.Context) ([]Metric, error) {
 	made, err := runStage(ctx, env, stagekind.Import,
 		wire.ImportSettings{File: "simulated", Columns: settings.DefaultColumns()}, map[string]string{"events": d.log})
 	d.marks[2] = time.Now()
+	env.Progress = func(wire.Progress) {} // the shard stage counts the same rows
 	if err == nil {
 		made, err = runStage(ctx, env, stagekind.Shard, wire.ShardSettings{MultiSkill: lake.Combine, Shards: shards, Items: true}, made)
 	}
