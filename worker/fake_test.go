@@ -55,6 +55,7 @@ type cluster struct {
 	results       []wire.TaskResult
 	checkpoints   []wire.PutCheckpoint
 	epochs        []wire.EpochMetrics
+	usages        []wire.PutUsage
 	readies       []wire.TaskReady
 	roundRequests []wire.RoundRequest
 	lines         []string

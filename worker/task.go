@@ -49,13 +49,14 @@ func (t *runningTask) ended() bool {
 }
 
 // runTask runs a task and reports its result. The task's code runs under the second context. Its reports use the first,
-// which stays alive when a drain cancels the second.
-func (n *Node) runTask(base, work context.Context, t *runningTask) {
+// which stays alive when a drain cancels the second. runTask returns the task's usage, unless the coordinator has accepted it with
+// the result.
+func (n *Node) runTask(base, work context.Context, t *runningTask) (unreported *wire.Usage) {
 	log := n.log.With("task", t.a.Task.ID, "token", t.a.Task.Token)
 	log.Info("task starts", "kind", string(t.a.Stage.Kind), "attempt", t.a.Task.Attempt)
 	work, end := withStageTimeout(work, t.a.Stage)
 	defer end()
-	result, err := n.executeTask(work, t, log)
+	result, err := n.measureTask(work, t, log)
 	if t.gpu != nil {
 		n.recordGPUUse(*t.gpu, err)
 	}
@@ -63,13 +64,13 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 	if cause := context.Cause(base); cause != nil {
 		log.Info("task dropped", "reason", cause)
 		n.reports.forget(t.token())
-		return
+		return result.Usage
 	}
 	if errors.Is(err, stage.ErrReused) {
 		log.Info("task ended", "reason", err)
 		n.reports.flush(base, t.token())
 		n.reports.forget(t.token())
-		return
+		return result.Usage
 	}
 	result.Token = t.a.Task.Token
 	result.Task = t.a.Task.ID
@@ -86,9 +87,13 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 		}
 	}
 	n.reports.flush(base, t.token())
-	n.deliverResult(base, t, result, log)
+	isAccepted := n.deliverResult(base, t, result, log)
 	n.reports.flush(base, t.token())
 	n.reports.forget(t.token())
+	if isAccepted {
+		return nil
+	}
+	return result.Usage
 }
 
 // causeOf returns the cause to report for a task's error. work is the context that the task ran under.
@@ -200,7 +205,7 @@ func (n *Node) putEpochs(ctx context.Context, t *runningTask, epochs []wire.Epoc
 
 // deliverResult sends a task's result until the coordinator accepts or refuses it, or the
 // assignment is lost. If a success is refused, it reports a failure instead, so that the task does not stay running.
-func (n *Node) deliverResult(ctx context.Context, t *runningTask, r wire.TaskResult, log *slog.Logger) {
+func (n *Node) deliverResult(ctx context.Context, t *runningTask, r wire.TaskResult, log *slog.Logger) (isAccepted bool) {
 	err := callUntilAnswered(ctx, t.lease, func(call context.Context) error {
 		out, err := n.cfg.API.Result(call, r)
 		err = cmp.Or(err, out.Err())
@@ -225,6 +230,7 @@ func (n *Node) deliverResult(ctx context.Context, t *runningTask, r wire.TaskRes
 	default: // usually the assignment ended before the response arrived
 		log.Info("result not acknowledged", "reason", err)
 	}
+	return err == nil
 }
 
 // isStaleToken reports whether a result was refused because its task has ended or was reassigned.

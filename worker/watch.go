@@ -80,12 +80,13 @@ func (n *Node) startTask(ctx context.Context, a wire.Assignment, earlier *runnin
 	}
 	n.tasks[a.Task.ID] = t
 	n.tasksWG.Go(func() {
-		defer close(t.done)
-		defer revoke(errRevoked)
 		if earlier != nil {
 			<-earlier.done
 		}
-		n.runTask(base, work, t)
+		unreported := n.runTask(base, work, t)
+		revoke(errRevoked)
+		close(t.done)
+		n.reportUsage(ctx, t, unreported)
 	})
 	n.renewSoon()
 }

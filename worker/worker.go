@@ -24,6 +24,7 @@ import (
 	"cohort/worker/cores"
 	"cohort/worker/device"
 	"cohort/worker/stage"
+	"cohort/worker/usage"
 )
 
 // Coordinator is the part of the coordinator's API that a worker uses; coordinator/client implements it. Its methods
@@ -36,6 +37,7 @@ type Coordinator interface {
 	Result(ctx context.Context, r wire.TaskResult) (wire.Outcome, error)
 	Checkpoint(ctx context.Context, c wire.PutCheckpoint) (wire.Outcome, error)
 	PutEpochs(ctx context.Context, q wire.PutEpochs) (wire.Outcome, error)
+	PutUsage(ctx context.Context, q wire.PutUsage) (wire.Outcome, error)
 	PutPlan(ctx context.Context, q wire.PutPlan) (wire.Outcome, error)
 	Model(ctx context.Context, name string, index uint64, wait time.Duration) (wire.ModelView, uint64, error)
 	Promote(ctx context.Context, p wire.Promote) (wire.Outcome, error)
@@ -78,6 +80,8 @@ type Config struct {
 	Group string
 	// Cores holds the cores that tasks may borrow. The workers of a process share one pool. The default has Resources.Cores.
 	Cores *cores.Pool
+	// Meter measures the tasks. The workers of a process share one meter. The default reports only estimates.
+	Meter *usage.Meter
 	// MemoryLimitMB is the configured memory limit of the whole process, or 0. The health check applies it in addition to
 	// the limits of the operating system.
 	MemoryLimitMB int64
@@ -170,6 +174,9 @@ func (c *Config) fillDefaults() {
 	machine := device.Inventory()
 	if c.Resources.Cores <= 0 {
 		c.Resources.Cores = machine.Cores
+	}
+	if c.Meter == nil {
+		c.Meter = usage.NewSharedMeter()
 	}
 	if c.Cores == nil {
 		c.Cores = cores.NewPool(c.Resources.Cores)

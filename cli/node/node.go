@@ -26,6 +26,7 @@ import (
 	"cohort/dataplane/stream"
 	"cohort/worker/cores"
 	"cohort/worker/device"
+	"cohort/worker/usage"
 )
 
 // closeWait is the maximum time that Cluster.Close waits.
@@ -136,6 +137,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 	have := device.Inventory()
 	workersBytes := usableMemory(0) * (100 - coordinatorMemoryPercent) / 100
 	group := rand.Text()
+	sharedMeter := usage.NewSharedMeter()
 	sharedCores := cores.NewPool(cmp.Or(conf.Cores*conf.Workers, runtime.GOMAXPROCS(0)))
 	for k := range conf.Workers {
 		if err := ctx.Err(); err != nil {
@@ -150,7 +152,8 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 		w, err := StartWorker(ctx, Worker{
 			ID: id, DataDir: filepath.Join(conf.DataDir, id), Coordinators: []string{c.URL()}, Listen: "127.0.0.1:0", TLS: protected,
 			Cores: coresOf(conf, k), MemoryMB: max(1, have.MemoryMB/int64(conf.Workers)), Kernels: conf.Kernels,
-			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn, group: group, sharedCores: sharedCores,
+			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn,
+			group: group, sharedCores: sharedCores, sharedMeter: sharedMeter,
 			budgetBytes: workersBytes / int64(conf.Workers),
 		})
 		if err != nil {

@@ -21,6 +21,7 @@ import (
 	"cohort/worker"
 	"cohort/worker/collective"
 	"cohort/worker/cores"
+	"cohort/worker/usage"
 )
 
 // Timeouts of a worker.
@@ -50,6 +51,7 @@ type Worker struct {
 	stream       *stream.Conn   // connection to a coordinator in the same process
 	group        string         // set if the worker shares its process; see wire.Node.Group
 	sharedCores  *cores.Pool    // set together with group
+	sharedMeter  *usage.Meter   // set together with group
 	budgetBytes  int64          // set together with group
 	protection   protection
 	route        route
@@ -125,6 +127,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		StreamTLS:        c.streamTLS(),
 		Group:            c.group,
 		Cores:            c.sharedCores,
+		Meter:            cmp.Or(c.sharedMeter, usage.NewMeter()),
 		MemoryLimitMB:    c.processLimitMB(),
 		BudgetBytes:      cmp.Or(c.budgetBytes, usableMemory(c.MemoryMB)),
 		SetCoordinators: func(addrs []string) {

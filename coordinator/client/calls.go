@@ -43,6 +43,12 @@ func (c *Client) SubmitJob(ctx context.Context, q wire.SubmitRequest) (r wire.Su
 	return r, err
 }
 
+// SubmitBenchmark submits one job of a benchmark.
+func (c *Client) SubmitBenchmark(ctx context.Context, q wire.BenchmarkRequest) (r wire.SubmitReply, err error) {
+	_, err = c.do(ctx, http.MethodPost, "/v1/benchmarks", q, &r)
+	return r, err
+}
+
 // Plan is a dry run of Submit.
 func (c *Client) Plan(ctx context.Context, spec string) (r wire.PlanReply, err error) {
 	_, err = c.do(ctx, http.MethodPost, "/v1/jobs/plan", wire.SubmitRequest{Spec: spec}, &r)
@@ -245,6 +251,12 @@ func (c *Client) Checkpoint(ctx context.Context, q wire.PutCheckpoint) (r wire.O
 // PutEpochs appends per-epoch metrics to a training stage.
 func (c *Client) PutEpochs(ctx context.Context, q wire.PutEpochs) (r wire.Outcome, err error) {
 	_, err = c.do(ctx, http.MethodPost, "/v1/tasks/epochs", q, &r)
+	return r, err
+}
+
+// PutUsage reports the CPU time and memory of an attempt that has ended without a result.
+func (c *Client) PutUsage(ctx context.Context, q wire.PutUsage) (r wire.Outcome, err error) {
+	_, err = c.do(ctx, http.MethodPost, "/v1/tasks/usage", q, &r)
 	return r, err
 }
 

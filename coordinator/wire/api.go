@@ -210,6 +210,10 @@ type StageView struct {
 	Parts map[Status]int `json:"parts,omitempty"`
 	// Best is the highest value that any of these trials or folds has reached so far.
 	Best *float64 `json:"best,omitempty"`
+	// Workers lists the workers of the stage's tasks, including those of the trials or folds in Parts.
+	Workers []string `json:"workers,omitempty"`
+	// Usage is absent until a measured task has ended. Replicas and promotions are not measured.
+	Usage *StageUsage `json:"usage,omitempty"`
 }
 
 // NodeView is a node with its running tasks. Alive is the status that gossip reports. Used is the resources granted to

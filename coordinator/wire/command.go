@@ -88,6 +88,8 @@ type SubmitJob struct {
 	Job    Job             `json:"job"`
 	Stages []Stage         `json:"stages"`
 	Deploy *DeploySettings `json:"deploy,omitempty"`
+	// Input names the job whose data completes the first stage of a benchmark job.
+	Input string `json:"input,omitempty"`
 }
 
 // StopJob stops a job at a user's request.
@@ -135,6 +137,8 @@ type TaskResult struct {
 	DiscardState bool `json:"discard_state,omitempty"`
 	// Skip says why a Stage.Skippable stage has too little data. It is empty if the task has done its work.
 	Skip string `json:"skip,omitempty"`
+	// Usage is absent if the task was not measured.
+	Usage *Usage `json:"usage,omitempty"`
 }
 
 // Refused returns the failure that takes the place of a result that the coordinator has refused. The task is not retried,

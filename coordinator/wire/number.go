@@ -109,6 +109,8 @@ const (
 	CmdUndoResolution Number = 211
 
 	CmdAcceptDrift Number = 240
+
+	CmdPutUsage Number = 250
 )
 
 // command is the metadata of a command.
@@ -209,6 +211,8 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 
 	CmdResolveItem:    {featurelevel.Resolutions, "resolve_item", "${resolution.model} ${resolution.item} ${resolution.verdict} ${resolution.until}"},
 	CmdUndoResolution: {featurelevel.Resolutions, "undo_resolution", "$model $item $id"},
+
+	CmdPutUsage: {featurelevel.Benchmarks, "put_usage", ""},
 }
 
 // Level returns the feature level that introduced the command, or math.MaxInt if the command is unknown.

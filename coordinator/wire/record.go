@@ -50,6 +50,7 @@ type RunRole string
 const (
 	RegularRun RunRole = "regular"    // the job file as it is written
 	Experiment RunRole = "experiment" // the job file with overrides
+	Benchmark  RunRole = "benchmark"  // a measurement, which changes nothing in production; see BenchmarkRequest
 )
 
 // Stage is a node of a job's graph.
@@ -75,6 +76,8 @@ type Stage struct {
 	// MaxTasks makes a stage elastic, with up to this many tasks, if its dataset has at least MinDividedEvents events. It
 	// requires feature level 23 for an evaluation, and 26 for other stages.
 	MaxTasks int `json:"max_tasks,omitempty"`
+	// WorkerLimit is the number of workers that all stages of the job with this field may use at once; 0 for no limit.
+	WorkerLimit int `json:"worker_limit,omitempty"`
 	// Limit is the number of tasks beyond which an elastic stage does not get faster; 0 if none is known. A stage with
 	// GrowsAlways never gets a limit.
 	Limit       int  `json:"limit,omitempty"`
@@ -170,6 +173,8 @@ type Task struct {
 	Replaces string `json:"replaces,omitempty"`
 	// FailedOn is nil below LevelWorkerHealth; see PastFailures. It is a pointer so that tasks stay comparable.
 	FailedOn *[]TaskFailure `json:"failed_on,omitempty"`
+	// Usage is absent until an attempt has ended, and below feature level 26.
+	Usage *TaskUsage `json:"usage,omitempty"`
 	Meta
 }
 

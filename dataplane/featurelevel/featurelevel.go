@@ -368,4 +368,6 @@ const (
 	// DividedStages lets several workers extract, validate and shard a dataset together. An evaluation divides its passes over the
 	// dataset, and takes its logistic baseline from a stage that runs beside the training.
 	DividedStages = 26
+	// Benchmarks records the CPU time and memory of tasks, and adds the jobs of "cohort bench cluster".
+	Benchmarks = 26
 )

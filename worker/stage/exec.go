@@ -56,6 +56,9 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 		Path: program, Args: s.Command, Dir: dir.dir, MemoryMB: s.MemoryMB, Env: dir.environment(vars),
 	}, c.out, c.err)
 	c.close()
+	if err == nil {
+		r.Usage = &wire.Usage{CPUMS: outcome.CPUMS, PeakBytes: outcome.PeakBytes}
+	}
 	if ended := context.Cause(ctx); ended != nil {
 		return r, ended
 	}

@@ -74,8 +74,12 @@ func superviseCommand(ctx context.Context, c Command) Outcome {
 			o.Signal = int(r.status.Signal())
 		}
 	}
+	o.CPUMS = time.Duration(r.cpu.Load()).Milliseconds()
+	if peak := r.peak.Load(); peak > ownPeak() {
+		o.PeakBytes = peak
+	}
 	if o.Exit != 0 && !o.Stopped && c.MemoryMB > 0 {
-		o.Memory = o.Memory || r.peak.Load() > max(megabytes(c.MemoryMB), ownPeak())
+		o.Memory = o.Memory || o.PeakBytes > megabytes(c.MemoryMB)
 	}
 	return o
 }

@@ -14,6 +14,7 @@ type reaper struct {
 	all    chan struct{}   // closed when no child is left
 	status unix.WaitStatus // the command's exit status; valid once main is closed
 	peak   atomic.Int64    // largest resident size of any one process, in bytes
+	cpu    atomic.Int64    // CPU time of the processes that have ended, in nanoseconds
 }
 
 // newReaper starts a reaper; pid is the command's process.
@@ -37,6 +38,7 @@ func (r *reaper) reap(pid int) {
 			return
 		}
 		r.peak.Store(max(r.peak.Load(), used.Maxrss<<10))
+		r.cpu.Add(used.Utime.Nano() + used.Stime.Nano())
 		if got == pid {
 			r.status = status
 			close(r.main)

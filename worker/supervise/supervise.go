@@ -55,6 +55,9 @@ type Outcome struct {
 	Killed  int    // number of processes that were still running when the command exited
 	Stuck   int    // number of processes that SIGKILL did not end in time
 	Error   string // why the command could not be started; empty if it started
+
+	CPUMS     int64 // CPU time of the command and its descendants, in milliseconds
+	PeakBytes int64 // largest resident size of any one process; 0 if the supervisor's own size hides it
 }
 
 // Run runs c until it exits or ctx ends. If ctx ends, all of the command's processes get SIGTERM, and SIGKILL after

@@ -48,6 +48,7 @@ func testContext(t *testing.T) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(t.Context(), 2*time.Minute)
 }
 
+// mustRun returns the outcome without its usage, which differs between runs.
 func mustRun(t *testing.T, c Command) (o Outcome, stdout, stderr string) {
 	t.Helper()
 	var out, err bytes.Buffer
@@ -57,7 +58,25 @@ func mustRun(t *testing.T, c Command) (o Outcome, stdout, stderr string) {
 	if runErr != nil {
 		t.Fatal(runErr)
 	}
+	o.CPUMS = 0
+	o.PeakBytes = 0
 	return o, out.String(), err.String()
+}
+
+func TestRun_ReportsUsageOfDescendants(t *testing.T) {
+	t.Parallel()
+	const size = 200 << 20
+	command := shell(t.TempDir(), "dd if=/dev/zero of=/dev/null bs=200M count=1; true")
+	o, err := Run(t.Context(), command, new(bytes.Buffer), new(bytes.Buffer))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if o.PeakBytes < size {
+		t.Errorf("peak = %d bytes, want at least %d", o.PeakBytes, size)
+	}
+	if o.CPUMS == 0 {
+		t.Error("CPU time = 0, want a positive time")
+	}
 }
 
 func TestRun_UsesGivenDirectoryAndEnvironment(t *testing.T) {

@@ -44,6 +44,8 @@ func (a *api) jobRoutes() []route.Route {
 			route.Param("before", 0, "Pagination: the create_index of the last job on the previous page."),
 			route.Param("result", "", "Include only this field of each job's result, such as `test`. Repeat the parameter for several fields.")),
 		route.OnLeader("POST /v1/jobs", route.Operators, route.JSON(a.submitJob), "Submit a job"),
+		route.OnLeader("POST /v1/benchmarks", route.Operators, route.JSON(a.submitBenchmark),
+			"Submit a job that times a job file's stages, and changes no schedule, model or stored answers"),
 		route.OnLeader("POST /v1/jobs/plan", route.Operators, route.JSON(a.planJob), "Plan a job without running it (dry run)").With(route.ReadOnly),
 		route.OnLeader("GET /v1/jobs/{job}", route.Readers, watchHandler(a, a.getJob),
 			"Get a job with its stages and results",

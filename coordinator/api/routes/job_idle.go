@@ -60,7 +60,7 @@ func (u workerUse) isLimitedByMaxWorkers() bool {
 // idleNote returns the value of wire.JobView.IdleNote.
 func idleNote(v *state.View, j *wire.Job) string {
 	train, trains := v.Stage(nil, j.ID, "train")
-	if j.Status.Final() || !trains || train.Kind != stagekind.Train {
+	if j.Status.Final() || j.Role == wire.Benchmark || !trains || train.Kind != stagekind.Train {
 		return ""
 	}
 	idle := idleWorkers(v)

@@ -14,6 +14,7 @@ func (a *api) taskRoutes() []route.Route {
 		route.OnLeader("POST /v1/tasks/result", route.Worker, route.JSON(a.reportResult), "Report the result of a task"),
 		route.OnLeader("POST /v1/tasks/checkpoint", route.Worker, route.JSON(a.putCheckpoint), "Report a checkpoint"),
 		route.OnLeader("POST /v1/tasks/epochs", route.Worker, route.JSON(a.putEpochs), "Report epoch metrics"),
+		route.OnLeader("POST /v1/tasks/usage", route.Worker, route.JSON(a.putUsage), "Report the CPU time and memory of a task"),
 		route.OnLeader("POST /v1/tasks/plan", route.Worker, route.JSON(a.putPlan), "Report which data a stage plans to read"),
 		route.OnLeader("POST /v1/tasks/progress", route.Worker, route.JSON(a.reportProgress), "Report the progress of a task"),
 		route.OnLeader("POST /v1/tasks/muster", route.Worker, route.JSON(a.requestRound), "Report that a task is ready for the next training round"),
@@ -26,6 +27,10 @@ func (a *api) reportResult(r *http.Request, q wire.TaskResult) (wire.Outcome, er
 		return wire.Outcome{}, err
 	}
 	return a.propose(r, wire.CmdTaskResult, q)
+}
+
+func (a *api) putUsage(r *http.Request, q wire.PutUsage) (wire.Outcome, error) {
+	return a.propose(r, wire.CmdPutUsage, q)
 }
 
 func (a *api) putPlan(r *http.Request, q wire.PutPlan) (wire.Outcome, error) {

@@ -19,7 +19,7 @@ func needsDryRun(command wire.Number) bool {
 		wire.CmdAppendJournal, wire.CmdEditJournal, wire.CmdSealJournal:
 		return false // follows the rate of API requests
 	case wire.CmdRegisterNode, wire.CmdAssign, wire.CmdTaskReady, wire.CmdTaskResult, wire.CmdReleaseTasks, wire.CmdRecallTasks,
-		wire.CmdPutPlan, wire.CmdPutCheckpoint, wire.CmdPutEpochs, wire.CmdFormRound:
+		wire.CmdPutPlan, wire.CmdPutCheckpoint, wire.CmdPutEpochs, wire.CmdPutUsage, wire.CmdFormRound:
 		return false // follows the number of workers and tasks
 	default:
 		return true

@@ -96,6 +96,8 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 
 	wire.CmdSuspendNode: applyBody((*tx).suspendNode),
 	wire.CmdResumeNode:  applyBody((*tx).resumeNode),
+
+	wire.CmdPutUsage: applyBody((*tx).putUsage),
 }
 
 // apply executes a command. It returns the ID of the record that it created or changed. If it returns an error instead,

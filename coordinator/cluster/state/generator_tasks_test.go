@@ -36,6 +36,7 @@ func (g *generator) work(a wire.Assignment) {
 		g.failTask(a)
 	case g.oneIn(50):
 		g.propose(wire.CmdReleaseTasks, wire.ReleaseTasks{Tasks: []wire.TokenOf{tokenOf(a.Task)}, Cause: wire.CauseLease})
+		g.propose(wire.CmdPutUsage, wire.PutUsage{Task: a.Task.ID, Token: a.Task.Token, Node: a.Task.Node, Usage: wire.Usage{CPUMS: 3}})
 	case kind == stagekind.Serve && g.oneIn(30):
 		n := g.drawWorker()
 		g.propose(wire.CmdMoveReplica, wire.MoveReplica{Replica: tokenOf(a.Task), Node: n.ID, Session: n.Session})
@@ -55,7 +56,7 @@ func (g *generator) work(a wire.Assignment) {
 
 // failTask reports an error, or a result that the state cannot accept.
 func (g *generator) failTask(a wire.Assignment) {
-	r := wire.TaskResult{Task: a.Task.ID, Token: a.Task.Token}
+	r := wire.TaskResult{Task: a.Task.ID, Token: a.Task.Token, Usage: &wire.Usage{CPUMS: 5, PeakBytes: 1 << 20}}
 	if g.oneIn(10) {
 		r.Version = &wire.ModelVersion{Model: "unsigned"}
 	} else {

@@ -21,7 +21,11 @@ func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) {
 	if err := t.applyDeploySettings(c.Deploy); err != nil {
 		return "", err
 	}
-	return t.newJob(c.Job, c.Stages)
+	id, err := t.newJob(c.Job, c.Stages)
+	if err != nil || c.Input == "" {
+		return id, err
+	}
+	return id, t.reuseInput(id, c.Stages[0].Name, c.Input)
 }
 
 // newJob stores a job with its stages and tasks. If it rejects a stage, the job and the earlier stages are already in

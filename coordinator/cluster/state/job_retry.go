@@ -13,6 +13,8 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 	switch {
 	case j == nil:
 		return "", refuseWith(wire.CodeNotFound, "no job %s", c.Job)
+	case j.Role == wire.Benchmark:
+		return "", refuseWith(wire.CodeConflict, `job %s belongs to a benchmark: run "cohort bench cluster" again`, j.ID)
 	case !j.Status.Final():
 		return "", refuseWith(wire.CodeConflict, "job %s is %s: stop it first", j.ID, j.Status)
 	case c.CheckIndex != 0 && c.CheckIndex != j.ModifyIndex:

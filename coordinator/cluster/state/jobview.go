@@ -84,9 +84,17 @@ func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.Stag
 		view.Reason = v.waitReason(s)
 	}
 	parts.addTo(&view)
-	for _, task := range v.Tasks(w, s.Job, s.Name) {
+	tasks := v.Tasks(w, s.Job, s.Name)
+	for _, task := range tasks {
 		view.TaskList = append(view.TaskList, *task)
 	}
+	if view.Parts != nil {
+		for _, part := range v.Parts(nil, s.Job, s.Name) {
+			tasks = append(tasks, v.Tasks(nil, s.Job, part.Name)...)
+		}
+	}
+	view.Workers = workersOf(tasks)
+	view.Usage = sumUsage(tasks)
 	return view
 }
 

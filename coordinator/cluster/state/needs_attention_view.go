@@ -39,7 +39,7 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 	items := []wire.Attention{}
 	seenNames := map[string]bool{}
 	for _, j := range v.JobsWith(w, JobFilter{Status: wire.Failed}, maxFailures) {
-		if seenNames[j.Name] {
+		if seenNames[j.Name] || j.Role == wire.Benchmark {
 			continue
 		}
 		seenNames[j.Name] = true

@@ -137,7 +137,7 @@ func (s *Store) begin(index uint64, env wire.Envelope) *tx {
 // wakesLeader reports whether a command closes the Changed channel.
 func wakesLeader(command wire.Number) bool {
 	switch command {
-	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs, wire.CmdPutQuestions,
+	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs, wire.CmdPutUsage, wire.CmdPutQuestions,
 		wire.CmdAppendJournal, wire.CmdEditJournal, wire.CmdSealJournal:
 		return false
 	default:

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"maps"
 	"path"
+	"strings"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -25,9 +26,9 @@ func (v *View) storedExtraction(s *wire.Stage) *wire.StoredExtraction {
 	}
 	line := s.Line
 	var newest *wire.LatestResult
-	// A backfill asks for a base, but is in no series. It prefers the series with its settings to a later trial.
+	// A backfill or a benchmark asks for a base, but is in no series. It prefers the series with its settings to a later trial.
 	if j, ok := v.Job(nil, s.Job); ok && line == "" && s.Inputs[baseInput] != "" {
-		line = ExtractionSeries(j.Name, s.Settings)
+		line = ExtractionSeries(strings.TrimSuffix(j.Name, wire.BenchmarkSuffix), s.Settings)
 		newest = firstRecord[wire.LatestResult](v.txn, tableLatestResults, "id", line)
 	}
 	if newest == nil && line != "" {

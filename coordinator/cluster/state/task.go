@@ -169,6 +169,9 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	if refused != nil {
 		return "", refused
 	}
+	if c.Usage != nil {
+		task = t.addUsage(task, wire.PutUsage{Token: c.Token, Node: task.Node, Usage: *c.Usage})
+	}
 	if c.DiscardState && c.Error != "" && t.level() >= featurelevel.Audits {
 		t.discardTraining(task, c.Error)
 	}
@@ -238,10 +241,13 @@ func (t *tx) completeTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 			}
 		})
 	}
-	if c.Dataset != nil {
+	isBenchmark := t.job(task.Job).Role == wire.Benchmark
+	if c.Dataset != nil && isBenchmark {
+		t.putBenchmarkDataset(*c.Dataset)
+	} else if c.Dataset != nil {
 		t.putDataset(*c.Dataset)
 	}
-	if c.Features != nil {
+	if c.Features != nil && !isBenchmark {
 		t.putFeatures(*c.Features, task.Job)
 	}
 }

@@ -17,7 +17,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func isTraining(j *wire.Job) bool { return j.Kind == "train" || j.Kind == "pipeline" }
+func isTraining(j *wire.Job) bool {
+	return (j.Kind == "train" || j.Kind == "pipeline") && j.Role != wire.Benchmark
+}
 
 // findTraining returns the training job with the given run ID, or nil.
 func findTraining(v *state.View, id string) *wire.Job {

@@ -98,3 +98,13 @@ func BenchmarkSearch(b *testing.B) {
 		}
 	})
 }
+
+func TestSearchRuns_OmitsBenchmarks(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	job := wire.Job{ID: "b", Name: "rates" + wire.BenchmarkSuffix, Kind: "train", Role: wire.Benchmark}
+	c.apply(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: []wire.Stage{{Name: "train", Kind: stagekind.Train, Tasks: 1}}})
+	if found := c.search(`"filter": ""`); len(found) > 0 {
+		t.Errorf("runs = %v, want none", found)
+	}
+}

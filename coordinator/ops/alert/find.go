@@ -30,7 +30,9 @@ func findProblems(in Input) map[string][]problem {
 	add := func(when string, f problem) { problems[when] = append(problems[when], f) }
 	findFailedJobs(in, add)
 	for _, j := range in.View.OpenJobs() {
-		checkOpenJob(in, j, add)
+		if j.Role != wire.Benchmark {
+			checkOpenJob(in, j, add)
+		}
 	}
 	findSkippingSchedules(in, add)
 	findLostWorkers(in, add)
@@ -59,14 +61,14 @@ func findProblems(in Input) map[string][]problem {
 }
 
 // findFailedJobs adds a problem for each job that has failed since the last successful job with the same name. Stopped
-// jobs, jobs that are being retried, and unscheduled jobs that failed more than failureAge ago are ignored. Only a regular
-// run makes up for a failed regular run.
+// jobs, benchmarks, jobs that are being retried, and unscheduled jobs that failed more than failureAge ago are ignored. Only a
+// regular run makes up for a failed regular run.
 func findFailedJobs(in Input, add func(string, problem)) {
 	succeeded := map[string]bool{}
 	succeededRegularly := map[string]bool{}
 	for _, j := range recentJobs(in.View) {
 		switch {
-		case succeededRegularly[j.Name]:
+		case succeededRegularly[j.Name], j.Role == wire.Benchmark:
 		case j.Status == wire.Done:
 			succeeded[j.Name] = true
 			succeededRegularly[j.Name] = in.View.IsRegularRun(j)

@@ -170,7 +170,7 @@ func (s *scrape) collectPipelines() {
 	succeeded := map[string]bool{}
 	checked := map[string]bool{}
 	for _, j := range s.v.Jobs(nil, maxJobs) {
-		if !j.Status.Final() || j.Status == wire.Stopped || (len(ended) == maxNames && !ended[j.Name]) {
+		if !j.Status.Final() || j.Status == wire.Stopped || j.Role == wire.Benchmark || (len(ended) == maxNames && !ended[j.Name]) {
 			continue
 		}
 		if !ended[j.Name] {

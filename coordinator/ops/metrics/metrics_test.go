@@ -244,3 +244,20 @@ func TestCollector_ReadsOnlyNewestJobs(t *testing.T) {
 		t.Errorf("%d statuses, %d jobs looked into", n, asked)
 	}
 }
+
+func TestCollector_OmitsBenchmarksFromPipelines(t *testing.T) {
+	t.Parallel()
+	c := busy(t)
+	count := func() int {
+		return testutil.CollectAndCount(metrics.New(c.source(true)), "cohort_pipeline_last_failed")
+	}
+	want := count()
+	job := wire.Job{ID: "b", Name: "weekly" + wire.BenchmarkSuffix, Role: wire.Benchmark}
+	c.must(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: []wire.Stage{{Name: "s", Kind: stagekind.Noop, Tasks: 1}}})
+	worker := c.s.Read().Nodes(nil)[0]
+	c.must(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: "b/s/0", Node: worker.ID, Session: worker.Session}}})
+	c.must(wire.CmdTaskResult, wire.TaskResult{Task: "b/s/0", Token: c.s.Read().Index(), Error: "broken", Cause: wire.CauseFatal})
+	if got := count(); got != want {
+		t.Errorf("got %d pipelines, want %d", got, want)
+	}
+}

@@ -94,7 +94,7 @@ func (p *planner) bestOffer(s *wire.Stage, taken places) (best offer, found bool
 
 // bestRetryOffer is like bestOffer for a task that may have failed before.
 func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (best offer, found bool) {
-	for _, n := range p.nodes {
+	for _, n := range p.allowedNodes(s) {
 		unreserved := p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID])
 		o, ok := p.retryOfferOf(s, n, unreserved, taken, failed)
 		isBest := ok && (!found || p.isBetter(s, o, best))

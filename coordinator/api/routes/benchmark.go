@@ -1,0 +1,61 @@
+package routes
+
+import (
+	"context"
+	"net/http"
+
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/service"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// submitBenchmark has its own route, because an older coordinator would ignore a new field of a submission, and run the real job.
+func (a *api) submitBenchmark(r *http.Request, q wire.BenchmarkRequest) (wire.SubmitReply, error) {
+	run, err := a.immediateRun()
+	if err != nil {
+		return wire.SubmitReply{}, err
+	}
+	if run.Level < featurelevel.Benchmarks {
+		return wire.SubmitReply{}, service.Conflict(`the cluster upgrade is not finished: run "cohort operator upgrade finish"`)
+	}
+	run.Backfill = q.Input == "" // a backfill reads the stored answers without changing them
+	if q.Input != "" {
+		input, ok := run.State.Job(nil, q.Input)
+		if !ok || input.Role != wire.Benchmark {
+			return wire.SubmitReply{}, notFound("benchmark job", q.Input)
+		}
+		q.Spec = input.Spec
+		run.At = input.At // relative time bounds must select the same answers in every job
+	}
+	s, err := a.expandBenchmark(r.Context(), q, run)
+	if err != nil {
+		return wire.SubmitReply{}, err
+	}
+	stages, err := placement.BenchmarkStages(s.Stages, q)
+	if err != nil {
+		return wire.SubmitReply{}, service.Invalid("%v", err)
+	}
+	name := s.Spec.Name + wire.BenchmarkSuffix
+	job := wire.Job{
+		ID: a.newJobID(name), Name: name, Kind: s.Spec.Kind, Priority: s.Spec.Priority, At: run.At,
+		Spec: s.Text, SpecHash: s.Hash(), Role: wire.Benchmark,
+	}
+	return a.proposeForID(r, wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: stages, Input: q.Input})
+}
+
+// expandBenchmark returns the job file of a benchmark job, with all stages that an ordinary run of that file would have.
+func (a *api) expandBenchmark(ctx context.Context, q wire.BenchmarkRequest, run placement.Run) (placement.Submission, error) {
+	text, err := placement.BenchmarkFile(q)
+	if err != nil {
+		return placement.Submission{}, service.Invalid("%v", err)
+	}
+	if q.Input == "" {
+		return a.expandJobFile(ctx, text, run)
+	}
+	s, err := placement.ExpandStored(text, run)
+	if err != nil {
+		return s, service.Invalid("%v", err)
+	}
+	return s, nil
+}
