@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -111,38 +110,4 @@ func (p *program) printTraining(t *wire.TrainingView) {
 		p.printf(", %s read again", plural(t.Reloads, "checkpoint"))
 	}
 	p.printf("\n")
-}
-
-func (p *program) printStages(stages []wire.StageView) error {
-	rows := make([][]string, len(stages))
-	for k, s := range stages {
-		took := "-"
-		if s.Ended > 0 && s.Started > 0 {
-			took = formatDuration(time.Duration(s.Ended-s.Started) * time.Millisecond)
-		}
-		rows[k] = []string{s.Name, string(s.Status), nodesOf(s), took, valueOrDash(oneLine(reasonWithParts(s)))}
-	}
-	return p.printTable("STAGE | STATUS | WORKERS | TOOK | REASON", rows)
-}
-
-func nodesOf(s wire.StageView) string {
-	var nodes []string
-	for _, t := range s.TaskList {
-		if t.Node != "" {
-			nodes = append(nodes, t.Node)
-		}
-	}
-	return valueOrDash(strings.Join(nodes, ","))
-}
-
-// reasonWithParts returns a stage's status reason, preceded by the progress of its trials or folds.
-func reasonWithParts(s wire.StageView) string {
-	switch parts := progress.PartsLine(s); {
-	case parts == "":
-		return s.Reason
-	case s.Reason == "":
-		return parts
-	default:
-		return parts + "; " + s.Reason
-	}
 }

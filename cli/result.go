@@ -76,7 +76,7 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 		p.printf("\nweights  sha256:%s\n", r.Weights)
 	}
 	if r.Rate > 0 {
-		p.printf("training %s answers/s, %d epochs, the best was %d\n", groupDigits(int64(r.Rate)), r.Epochs, r.Best)
+		p.printf("training %s answers/s, %s, the best was %d\n", groupDigits(int64(r.Rate)), plural(r.Epochs, "epoch"), r.Best)
 	}
 	p.printMastered(r.Mastered)
 	p.printScores(j)

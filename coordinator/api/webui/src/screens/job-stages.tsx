@@ -1,20 +1,23 @@
 import { duration, percent, plural } from '../lib/format'
 import { useNow } from '../lib/live'
 import { link } from '../lib/route'
+import { describeUsage, isEstimate, type Span, timelineOf } from '../lib/timeline'
 import type { Job, Stage, Training } from '../lib/types'
-import { State } from '../ui/state'
+import { look, State } from '../ui/state'
 import { Table } from '../ui/table'
 
 // Stages lists a job's stages with their details.
 export function Stages({ job }: { job: Job }) {
   const now = useNow(1_000)
+  const stages = job.stages ?? []
+  const place = timelineOf(stages, now)
   return (
     <section>
       <h2>Stages</h2>
       <Table
         caption="Stages"
         id={(s) => s.name}
-        rows={job.stages ?? []}
+        rows={stages}
         columns={[
           { head: 'State', cell: (s) => <State of={s.status} /> },
           {
@@ -31,12 +34,14 @@ export function Stages({ job }: { job: Job }) {
             ),
           },
           {
-            head: 'Duration',
-            num: true,
-            cell: (s) => (s.started_ms ? duration((s.ended_ms || now) - s.started_ms) : '–'),
+            head: 'Timeline',
+            cell: (s) => (s.started_ms ? <StageBar stage={s} span={place(s)} now={now} /> : '–'),
           },
         ]}
       />
+      {stages.some((s) => isEstimate(s.usage)) && (
+        <p class="dim">~ marks an estimate: a task shared its process, used a GPU, or has not reported its usage.</p>
+      )}
       {(job.stages_left_out ?? 0) > 0 && (
         <p class="dim">
           {plural(job.stages_left_out ?? 0, 'more stage')}:{' '}
@@ -47,15 +52,33 @@ export function Stages({ job }: { job: Job }) {
   )
 }
 
+// StageBar shows when a stage ran, above its duration, CPU time and peak memory.
+function StageBar({ stage: s, span, now }: { stage: Stage; span: Span; now: number }) {
+  const [tone] = look(s.status)
+  return (
+    <div class="timeline">
+      <div class="track" aria-hidden="true">
+        <span class={tone} style={{ '--start': `${span.left}%`, width: `${span.width}%` }} />
+      </div>
+      <span>{duration((s.ended_ms || now) - s.started_ms)}</span>
+      <small>{describeUsage(s.usage)}</small>
+    </div>
+  )
+}
+
+// More workers than this are only counted.
+const maxNamedWorkers = 3
+
 // describeStage names a stage's dependencies and workers, and counts its parts and retries.
 function describeStage(s: Stage): string {
   const tasks = s.task_list ?? []
-  const workers = [...new Set(tasks.map((t) => t.node).filter(Boolean))]
+  const workers = s.workers ?? []
+  const where = workers.length > maxNamedWorkers ? plural(workers.length, 'worker') : workers.join(', ')
   const attempts = tasks.reduce((sum, t) => sum + t.attempt, 0)
   const parts = Object.values(s.parts ?? {}).reduce((sum, n) => sum + n, 0)
   const facts = [
     s.after?.length && `after ${s.after.join(', ')}`,
-    workers.length > 0 && `on ${workers.join(', ')}`,
+    where && `on ${where}`,
     parts > 0 && `${s.parts?.done ?? 0} of ${parts} done`,
     tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
   ]
