@@ -18,6 +18,7 @@ import (
 	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dkt/simulate"
 )
@@ -93,7 +94,13 @@ func TestModelReproduce_GivesSameWeightsFromManifest(t *testing.T) {
 		cohort(t, "", nil, args...).expect(t, 0, "")
 	}
 	add() // new data that no job has read
+	api := client.New([]string{url}, client.Options{})
+	defer api.Close()
 	for n, ref := range []string{"dkt@1", "dkt@2", "dkt"} {
+		// The runs need not leave any garbage, so this file shows that the collection has taken place.
+		if _, err := lake.Write(t.Context(), api.Blobs(), []byte(ref)); err != nil {
+			t.Fatal(err)
+		}
 		var gone wire.CleanReply
 		o := cohort(t, "", nil, "operator", "gc", "-o", "json", "--addr", url)
 		if err := json.Unmarshal([]byte(o.out), &gone); err != nil || n > 0 && len(gone.Jobs) != 1 || gone.Files == 0 {
