@@ -75,6 +75,9 @@ func TestManual_ExamplesRun(t *testing.T) {
 	item := strings.Fields(cohort(t, "", nil, "model", "items", "dkt", "-q", "--addr", url).out + " none")[0]
 	ran := 0
 	for _, p := range docs.Pages() {
+		if p.Name == "sizing" { // see TestManual_SizingGuideLeadsToNumberOfWorkers
+			continue
+		}
 		for _, line := range examplesOf(p.Text) {
 			if why := elsewhere(line); why != "" {
 				t.Logf("%s: not run, %s: %s", p.Name, why, line)

@@ -44,6 +44,7 @@ var userOperations = map[string]userOperation{
 	"experiment":    {(*school).runExperiment, 3, 2},
 	"fresh":         {(*school).runFresh, 2, 1},
 	"backfill":      {(*school).backfill, 2, 1},
+	"benchmark":     {(*school).benchmark, 2, 2},
 	"count":         {(*school).countAnswers, 2, 0},
 	"features":      {(*school).runFeatures, 4, 2},
 	"skip-features": {(*school).runWithoutFeatures, 1, 1},

@@ -1,0 +1,70 @@
+package sizing
+
+import (
+	"testing"
+
+	"cohort/coordinator/wire"
+)
+
+func TestRecommend_ChoosesSmallestSizeThatIsNearlyFastest(t *testing.T) {
+	for name, c := range map[string]struct {
+		times []int64 // for 1, 2, 4, … workers
+		want  int
+	}{
+		"one run":           {times: []int64{100}, want: 1},
+		"scales":            {times: []int64{100, 55, 30}, want: 4},
+		"levels off":        {times: []int64{100, 50, 42, 40}, want: 2},
+		"gains add up":      {times: []int64{100, 85, 72, 61}, want: 4},
+		"gets slower again": {times: []int64{100, 60, 120}, want: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var runs []Run
+			for k, ms := range c.times {
+				runs = append(runs, Run{Size: Size{Workers: 1 << k}, MS: ms})
+			}
+			if got := recommend(runs); got.Workers != c.want {
+				t.Errorf("recommendation = %q, want %d workers", got.Text, c.want)
+			}
+		})
+	}
+}
+
+func TestFindLimitingStage_IgnoresLongerStageBesideCriticalPath(t *testing.T) {
+	stages := []wire.StageView{
+		{Stage: wire.Stage{Name: "validate", Ended: 10}},
+		{Stage: wire.Stage{Name: "features", Started: 10, Ended: 65, After: []string{"validate"}}},
+		{Stage: wire.Stage{Name: "train", Started: 10, Ended: 40, After: []string{"validate"}}},
+		{Stage: wire.Stage{Name: "baseline", Started: 10, Ended: 50, After: []string{"validate"}}},
+		{Stage: wire.Stage{Name: "evaluate", Started: 50, Ended: 70, After: []string{"train", "baseline"}}},
+	}
+	if got := findLimitingStage(stages).Name; got != "baseline" {
+		t.Errorf("limiting stage = %s, want baseline", got)
+	}
+}
+
+func TestCompareWeights_ExcusesOnlyErasureAndBF16(t *testing.T) {
+	onGPU := Size{Workers: 1, GPU: true}
+	for name, c := range map[string]struct {
+		second              Run
+		isBF16              bool
+		wantEqual, wantNote bool
+	}{
+		"equal":         {second: Run{Weights: "a"}, wantEqual: true},
+		"different":     {second: Run{Weights: "b"}},
+		"fp32 on a GPU": {second: Run{Weights: "b", Size: onGPU}},
+		"bf16 on CPUs":  {second: Run{Weights: "b"}, isBF16: true},
+		"bf16 on a GPU": {second: Run{Weights: "b", Size: onGPU}, isBF16: true, wantNote: true},
+		"other dataset": {second: Run{Weights: "b", Dataset: "cleaned"}, wantNote: true},
+		"erased":        {second: Run{Weights: wire.ErasedFile}, wantNote: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			areEqual, note := compareWeights([]Run{{Weights: "a"}, c.second}, c.isBF16)
+			if areEqual != c.wantEqual {
+				t.Errorf("equal = %t, want %t", areEqual, c.wantEqual)
+			}
+			if hasNote := note != ""; hasNote != c.wantNote {
+				t.Errorf("note = %q, want a note: %t", note, c.wantNote)
+			}
+		})
+	}
+}

@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/bench/sizing"
+)
+
+// printSizing prints the report of a benchmark that has at least one run.
+func (p *program) printSizing(r *sizing.Report) error {
+	if p.format == "json" {
+		return p.printJSON(r)
+	}
+	p.inform("")
+	if err := p.printAligned(sizingRows(r.Runs)); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(r.Runs, func(run sizing.Run) bool { return isApproximate(&run.StageUsage) }) {
+		p.printf("%s\n", estimateLegend)
+	}
+	p.printf("\n")
+	if r.Reading != nil {
+		s := r.Reading.Stages[0]
+		p.printf("Stage %s ran once, and took another %s with %s.\n", s.Name, formatStageTime(s.MS), formatPeakMemory(&s.StageUsage))
+		p.printDisturbances("Stage "+s.Name, r.Reading.Disturbances)
+	}
+	for _, run := range r.Runs {
+		p.printDisturbances("The run on "+run.String(), run.Disturbances)
+	}
+	p.printWeightsComparison(r)
+	if r.Epochs > 0 {
+		p.printf("Each run trained for %s; a longer training run may gain more from further workers.\n", plural(r.Epochs, "epoch"))
+	}
+	p.printf("%s\n", r.Recommendation.Text)
+	return nil
+}
+
+// sizingRows returns a table with a column for each run, and rows for the stages and the totals.
+func sizingRows(runs []sizing.Run) (rows [][]string) {
+	addRow := func(name string, cell func(sizing.Run) string) {
+		row := []string{name}
+		for _, run := range runs {
+			row = append(row, cell(run))
+		}
+		rows = append(rows, row)
+	}
+	addRow("STAGE", func(run sizing.Run) string { return strings.ToUpper(run.String()) })
+	fullest := slices.MaxFunc(runs, func(a, b sizing.Run) int { return len(a.Stages) - len(b.Stages) }) // one worker has no baseline stage
+	for _, s := range fullest.Stages {
+		addRow(s.Name, func(run sizing.Run) string { return timeOfStage(run, s.Name) })
+	}
+	addRow("total", func(run sizing.Run) string { return formatStageTime(run.MS) })
+	addRow("speedup", func(run sizing.Run) string { return fmt.Sprintf("%.2f", run.Speedup) })
+	addRow("CPU time", func(run sizing.Run) string { return formatCPUTime(&run.StageUsage) })
+	addRow("peak memory", func(run sizing.Run) string { return formatPeakMemory(&run.StageUsage) })
+	return rows
+}
+
+func timeOfStage(run sizing.Run, name string) string {
+	for _, s := range run.Stages {
+		if s.Name == name {
+			return formatStageTime(s.MS)
+		}
+	}
+	return "-"
+}
+
+func (p *program) printDisturbances(subject string, disturbances []string) {
+	if len(disturbances) > 0 {
+		p.printf("%s was disturbed: %s.\n", subject, strings.Join(disturbances, "; "))
+	}
+}
+
+func (p *program) printWeightsComparison(r *sizing.Report) {
+	switch {
+	case len(r.Runs) == 1:
+	case r.EqualWeights:
+		p.printf("All runs produced the same weights (sha256:%.12s).\n", r.Runs[0].Weights)
+	case r.WeightsNote != "":
+		p.printf("The weights are not comparable, because %s.\n", r.WeightsNote)
+	default:
+		for _, run := range r.Runs {
+			p.printf("The run on %s produced the weights sha256:%.12s.\n", run.Size, run.Weights)
+		}
+	}
+}
