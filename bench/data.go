@@ -23,6 +23,9 @@ import (
 	"cohort/worker/task"
 )
 
+// shards is the number of shards in a benchmark dataset.
+const shards = 16
+
 // Data returns scenarios that measure data preparation on a simulated log, using all cores. They time a job's import
 // and shard stages, together and separately, and the decoding of shards. If rows is not 0, the log has that many rows,
 // regardless of c.Students. The log and all derived data are stored as blobs in dir.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,10 +33,12 @@ type JobBenchmark struct {
 	Binary  string // the cohort binary to measure
 	Compare string // optional second cohort binary to compare with
 	Python  string // optional Python interpreter that has DuckDB
-	Events  string // CSV file with the columns of the ASSISTments dataset, unless Interleaved is set
+	Events  string // file or directory of the event log
 	Dir     string // working directory, home directory and temporary directory of all processes
 	Threads int
 	Workers int // number of workers, which share Threads among them
+
+	Mapping *Mapping // describes Events; nil for a simulated log
 
 	Interleaved bool // Events has the columns of simulate.InterleavedHeader
 	ImportOnly  bool // end each job after its shard stage, and measure only JobImport and JobImportMemory
@@ -60,7 +63,8 @@ type JobOutcome struct {
 	CalibrationError float64  `json:"test_calibration_error,omitempty"`
 	Epochs           int      `json:"epochs,omitempty"`
 	BestEpoch        int      `json:"best_epoch,omitempty"`
-	Stages           []string `json:"stages,omitempty"` // names of the stages that ran, in the job's order
+	TrainWorkers     int      `json:"train_workers,omitempty"` // number of workers that ran a training task
+	Stages           []string `json:"stages,omitempty"`        // names of the stages that ran, in the job's order
 }
 
 // JobReport is the result of a JobBenchmark or a PipelineBenchmark.
@@ -143,9 +147,9 @@ func (b JobBenchmark) Run(ctx context.Context, r *JobReport, count int, lines io
 	return nil
 }
 
-// prepare caches the event file, and writes the header of Go's benchmark format.
+// prepare caches the event log, and writes the header of Go's benchmark format.
 func (b JobBenchmark) prepare(ctx context.Context, m Machine, lines io.Writer) error {
-	if err := cacheFile(ctx, b.Events); err != nil {
+	if err := cacheLog(ctx, b.Events); err != nil {
 		return err
 	}
 	_, err := io.WriteString(lines, m.header())
@@ -174,7 +178,21 @@ func (b JobBenchmark) alternate(
 	return nil
 }
 
-// cacheFile reads a file into the page cache, so that the first program to run has no disadvantage.
+// cacheLog reads a file, or the files of a directory, into the page cache, so that the first program to run has no
+// disadvantage.
+func cacheLog(ctx context.Context, log string) error {
+	root, err := filepath.EvalSymlinks(log)
+	if err != nil {
+		return err
+	}
+	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() {
+			_ = cacheFile(ctx, path) // the import reports an unreadable file if it belongs to the log
+		}
+		return ctx.Err()
+	})
+}
+
 func cacheFile(ctx context.Context, path string) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -209,13 +227,12 @@ func (b JobBenchmark) measure(ctx context.Context, p jobProgram) (metrics []Metr
 
 // runDuckDB converts the events to sorted Parquet.
 func (b JobBenchmark) runDuckDB(ctx context.Context, s sandbox) ([]Metric, JobOutcome, error) {
-	timeColumn := "order_id"
-	if b.Interleaved {
-		timeColumn = "answered_at"
-	}
-	out, _, err := s.output(ctx, b.Python, "-c", importDuckDB, b.Events, filepath.Join(s.dir, "events.parquet"), strconv.Itoa(b.Threads), timeColumn)
+	m := b.mapping()
+	parquet := filepath.Join(s.dir, "events.parquet")
+	out, _, err := s.output(ctx, b.Python, "-c", importDuckDB, b.Events, parquet, strconv.Itoa(b.Threads), m.Time, m.Student)
 	if err != nil {
-		return nil, JobOutcome{}, err
+		return nil, JobOutcome{}, fmt.Errorf("convert %s: %w; --duckdb-python needs a CSV, JSON or Parquet file with the columns %q and %q",
+			b.Events, err, m.Student, m.Time)
 	}
 	var seconds float64
 	if err := json.Unmarshal(out, &seconds); err != nil {

@@ -14,16 +14,11 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// jobFile is the benchmark's job file. Its format verbs take the path of the event file as a JSON string, and further
-// keys of the data section.
+// jobFile is the benchmark's job file, without its data section.
 const jobFile = `name: bench
-data: {events: %s%s}
 model: {kind: rekt}
 train: {epochs: 1}
 `
-
-// interleavedColumns maps the columns of simulate.InterleavedHeader.
-const interleavedColumns = ", columns: {id: answer_id, time: answered_at}"
 
 // finishedJob holds the fields that the benchmarks need from the output of "cohort job run". Every release prints them.
 type finishedJob struct {
@@ -43,10 +38,22 @@ type finishedJob struct {
 }
 
 type finishedStage struct {
-	Name    string
-	Started int64 `json:"started_ms"`
-	Ended   int64 `json:"ended_ms"`
-	Outputs map[string]string
+	Name     string
+	Started  int64 `json:"started_ms"`
+	Ended    int64 `json:"ended_ms"`
+	Outputs  map[string]string
+	TaskList []struct{ Node string } `json:"task_list"`
+}
+
+// workers returns the number of workers that ran a task of the stage.
+func (s finishedStage) workers() int {
+	nodes := map[string]bool{}
+	for _, task := range s.TaskList {
+		if task.Node != "" {
+			nodes[task.Node] = true
+		}
+	}
+	return len(nodes)
 }
 
 // stage returns the stage with the given name, or the zero value if there is none.
@@ -61,12 +68,7 @@ func (j finishedJob) stage(name string) finishedStage {
 // timed.
 func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([]Metric, JobOutcome, error) {
 	return func(ctx context.Context, s sandbox) (_ []Metric, o JobOutcome, err error) {
-		events, _ := json.Marshal(b.Events) // a string always encodes
-		columns := ""
-		if b.Interleaved {
-			columns = interleavedColumns
-		}
-		if err := os.WriteFile(filepath.Join(s.dir, "job.yaml"), fmt.Appendf(nil, jobFile, events, columns), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(s.dir, "job.yaml"), []byte(jobFile+b.mapping().DataSection), 0o600); err != nil {
 			return nil, o, err
 		}
 		cluster, err := startDevCluster(ctx, s, binary, b.Workers)

@@ -91,7 +91,7 @@ type Versus struct {
 
 // NewRace prepares a race on an event log. The embedding size equals hidden, as in the other benchmarks.
 func NewRace(ctx context.Context, l Log, hidden int, on Hardware, peers []Peer) (*Race, error) {
-	e, reload, err := openLog(ctx, l, hidden)
+	e, reload, err := openLog(ctx, l, hidden, makeConsecutive)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 // and train on the same batches. They cannot share dropout masks, so the race first checks some steps without dropout,
 // and then times whole epochs with dropout. The timing covers the gradients and the optimizer, but not validation.
 type ReKTRace struct {
-	Load    Load  // the model and its simulated sequences
+	Load    Load  // the model and its sequences
 	Batches []int // batch sizes, in sequences; each is a workload
 	Threads int
 	Peer    Peer

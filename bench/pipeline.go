@@ -15,17 +15,18 @@ import (
 )
 
 // PipelineBenchmark times a pipeline with default settings on a new "cohort dev" cluster, from the upload of the event
-// log to the first prediction of the deployed model. It ignores Python, Interleaved and ImportOnly.
+// log to the first prediction of the deployed model. It ignores Python and ImportOnly.
 type PipelineBenchmark struct {
 	JobBenchmark
-	Epochs int // the value of train.epochs; with 0, training chooses its length
+	Epochs       int // the value of train.epochs; with 0, training chooses its length
+	TrainWorkers int // the exact number of workers that train; with 0, train.workers has its default
 }
 
-// pipelineFile is the benchmark's job file. Its format verb takes the path of the event file as a JSON string. The
-// thresholds for AUC and accuracy are off, so that the model of a difficult log is deployed too. They cost no time.
+// pipelineFile is the benchmark's job file, without its data and train sections. The thresholds for data quality, AUC
+// and accuracy are off, so that the model of a difficult log is deployed too. They cost no time.
 const pipelineFile = `name: bench
 kind: pipeline
-data: {events: %s}
+validate: {completeness: 0, nulls: 1, duplicates: 1, min_class: 0}
 model: {kind: rekt}
 register: {model: bench, promote: true}
 gates: {auc: 0, accuracy: 0}
@@ -51,12 +52,14 @@ func (b PipelineBenchmark) Run(ctx context.Context, r *JobReport, count int, lin
 
 // jobFile returns the text of the job file.
 func (b PipelineBenchmark) jobFile() []byte {
-	events, _ := json.Marshal(b.Events) // a string always encodes
-	text := fmt.Appendf(nil, pipelineFile, events)
+	var train []string
 	if b.Epochs > 0 {
-		text = fmt.Appendf(text, "train: {epochs: %d}\n", b.Epochs)
+		train = append(train, fmt.Sprintf("epochs: %d", b.Epochs))
 	}
-	return text
+	if b.TrainWorkers > 0 { // without a minimum, training would give up the workers that do not make it faster
+		train = append(train, fmt.Sprintf("workers: {min: %[1]d, max: %[1]d}", b.TrainWorkers))
+	}
+	return fmt.Appendf(nil, "%s%strain: {%s}\n", pipelineFile, b.mapping().DataSection, strings.Join(train, ", "))
 }
 
 // pipelineRunner returns a function that runs the pipeline with the given binary, which can use the given number of

@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"cohort/coordinator/jobfile"
 )
 
 func TestPipelineRun_DividesTimeAmongOverlappingStages(t *testing.T) {
@@ -63,5 +65,32 @@ func TestRequestPrediction_FailsIfNoModelIsServing(t *testing.T) {
 	defer server.Close()
 	if err := requestPrediction(t.Context(), server.URL); err == nil || !strings.Contains(err.Error(), "no deployment") {
 		t.Errorf("got %v, want the server's error", err)
+	}
+}
+
+func TestPipelineBenchmark_WritesJobFile(t *testing.T) {
+	for workers, want := range map[int]jobfile.Workers{0: {Min: 1, Max: 1}, 3: {Min: 3, Max: 3}} {
+		b := PipelineBenchmark{TrainWorkers: workers}
+		b.Mapping = &Mapping{DataSection: "data: {events: /log.csv, columns: {student: pupil}}\n"}
+		spec, err := jobfile.ParseSpec("job.yaml", b.jobFile())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := spec.Train.Workers; got != want {
+			t.Errorf("train.workers = %+v, want %+v", got, want)
+		}
+		if got := spec.Data.Columns.Student; got != "pupil" {
+			t.Errorf("student column = %q, want pupil", got)
+		}
+		if got := spec.Validate.Completeness; got != 0 {
+			t.Errorf("validate.completeness = %v, want 0", got)
+		}
+	}
+}
+
+func TestFinishedStage_CountsDistinctWorkers(t *testing.T) {
+	s := finishedStage{TaskList: []struct{ Node string }{{"a"}, {"b"}, {"a"}, {""}}}
+	if got := s.workers(); got != 2 {
+		t.Errorf("workers = %d, want 2", got)
 	}
 }

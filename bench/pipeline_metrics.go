@@ -41,7 +41,7 @@ func (r pipelineRun) outcome() JobOutcome {
 	o := JobOutcome{
 		Answers: result.Data.Answers, Dataset: r.job.stage("validate").Outputs["dataset"], Shards: r.job.stage("shard").Outputs["shards"],
 		Weights: result.Weights, TestAUC: result.Test.AUC, CalibrationError: result.Test.CalibrationError,
-		Epochs: result.Epochs, BestEpoch: result.BestEpoch,
+		Epochs: result.Epochs, BestEpoch: result.BestEpoch, TrainWorkers: r.job.stage("train").workers(),
 	}
 	for _, s := range r.stages() {
 		o.Stages = append(o.Stages, s.Name)

@@ -14,6 +14,8 @@ type Load struct {
 	Batch  int
 	Steps  int  // answers per sequence
 	Ragged bool // lengths are exponential with mean Steps and capped at 200, as in real logs
+
+	logged []kernels.Sequence // if not nil, the sequences of a log, which replace the random sequences
 }
 
 // Dense returns the load that the published comparisons use: 64 sequences of 200 answers, and 124 skills. The embedding
@@ -34,8 +36,21 @@ func Ragged(hidden int) Load {
 	return l
 }
 
-// sequences returns n random sequences. Consecutive answers often share a skill, as they do when students practise.
+// sequences returns n sequences. It repeats the sequences of a log that has too few.
 func (l Load) sequences(n int) []kernels.Sequence {
+	if l.logged == nil {
+		return l.randomSequences(n)
+	}
+	seqs := make([]kernels.Sequence, n)
+	for id := range seqs {
+		seqs[id] = l.logged[id%len(l.logged)]
+		seqs[id].ID = uint32(id)
+	}
+	return seqs
+}
+
+// randomSequences returns n random sequences. Consecutive answers often share a skill, as they do when students practise.
+func (l Load) randomSequences(n int) []kernels.Sequence {
 	r := rand.New(rand.NewPCG(1, 7)) //nolint:gosec // benchmark data needs no secure randomness
 	seqs := make([]kernels.Sequence, n)
 	for id := range seqs {

@@ -44,7 +44,7 @@ func protocolConfig(s kernels.Shape) dkt.Config {
 	}
 }
 
-// histories converts n of the load's random sequences to student histories.
+// histories converts n of the load's sequences to student histories.
 func (l Load) histories(n int) []dataplane.History {
 	all := make([]dataplane.History, n)
 	for k, s := range l.sequences(n) {

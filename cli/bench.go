@@ -16,9 +16,15 @@ import (
 )
 
 func (p *program) benchCommand() *cli.Command {
+	forUsers := inCategory("Benchmarks for users",
+		p.benchPipelineCommand(), p.benchJobCommand(), p.benchTrainCommand(), p.benchServeCommand(), p.benchSecureCommand(),
+	)
+	forContributors := inCategory("Benchmarks for contributors",
+		p.benchKernelsCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchPeersCommand(),
+	)
 	return &cli.Command{
 		Name: "bench", Usage: "run performance benchmarks on this machine", HideHelp: true,
-		Subcommands: []*cli.Command{p.benchPipelineCommand(), p.benchJobCommand(), p.benchKernelsCommand(), p.benchTrainCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchServeCommand(), p.benchSecureCommand(), p.benchPeersCommand()},
+		Subcommands: append(forUsers, forContributors...),
 	}
 }
 
@@ -113,7 +119,7 @@ func (p *program) benchKernels(c *cli.Context) error {
 }
 
 func (p *program) benchTrainCommand() *cli.Command {
-	flags := benchFlags(append(append(logFlags(), gpuFlags()...), kindFlag(), hiddenFlag(),
+	flags := benchFlags(append(append(logFlags("also benchmark an epoch on"), gpuFlags()...), kindFlag(), hiddenFlag(),
 		&cli.IntFlag{Name: "skills", Value: 124, Usage: "simulate `N` skills"},
 		&cli.BoolFlag{Name: "direct", Usage: "feed one-hot inputs to the LSTM instead of embeddings (model.embed: direct)"},
 		&cli.BoolFlag{Name: "lazy", Usage: "use lazy Adam, which updates only the embedding rows in each batch (train.lazy)"},
@@ -134,9 +140,6 @@ func (p *program) benchTrain(c *cli.Context) error {
 	if c.IsSet("batch") && (batch < 1 || batch > maxBatch) {
 		return usagef("--batch is %d; it must be between 1 and %d", batch, maxBatch)
 	}
-	if c.String("events") != "" && c.String("kind") == jobfile.ReKT {
-		return usagef("--events requires --kind dkt")
-	}
 	sized := func(load func(int) bench.Load) func(int) bench.Load {
 		return func(hidden int) bench.Load {
 			l := load(hidden)
@@ -151,6 +154,14 @@ func (p *program) benchTrain(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	log, err := p.importBenchLog(c)
+	if err != nil {
+		return err
+	}
+	newLogEpoch := bench.NewLogEpoch
+	if c.String("kind") == jobfile.ReKT {
+		newLogEpoch = bench.NewReKTLogEpoch
+	}
 	var epochs []bench.Epoch
 	for k, l := range loads {
 		e, err := bench.NewEpoch(l, max(c.Int("sequences"), minSteps*batch))
@@ -158,10 +169,10 @@ func (p *program) benchTrain(c *cli.Context) error {
 			return err
 		}
 		epochs = append(epochs, e)
-		if c.String("events") == "" || k%2 == 0 { // loads come in pairs of one size; add the real log's epoch once, after each pair
+		if log.Events == "" || k%2 == 0 { // loads come in pairs of one size; add the real log's epoch once, after each pair
 			continue
 		}
-		if e, err = bench.NewLogEpoch(c.Context, logOf(c), l.Shape.Hidden); err != nil {
+		if e, err = newLogEpoch(c.Context, log, l.Shape.Hidden); err != nil {
 			return err
 		}
 		epochs = append(epochs, e)
@@ -179,24 +190,6 @@ func (p *program) benchTrain(c *cli.Context) error {
 	}
 	defer done()
 	return p.benchRun(c, scenarios)
-}
-
-func logFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "events", Usage: "also benchmark an epoch on the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset"},
-		&cli.StringFlag{Name: "split", Usage: "read each student's cross-validation fold from `FILE:COLUMN` (default: split the students randomly)"},
-		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
-	}
-}
-
-// logOf reads the flags that logFlags defines.
-func logOf(c *cli.Context) bench.Log {
-	l := bench.Log{Events: c.String("events"), Folds: c.String("split"), Fold: c.Int("fold"), Window: 200}
-	if at := strings.LastIndexByte(l.Folds, ':'); at >= 0 {
-		l.Column = l.Folds[at+1:]
-		l.Folds = l.Folds[:at]
-	}
-	return l
 }
 
 func (p *program) benchDataCommand() *cli.Command {

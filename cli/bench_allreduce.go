@@ -7,7 +7,7 @@ import (
 )
 
 func (p *program) benchAllreduceCommand() *cli.Command {
-	flags := benchFlags(append(logFlags(),
+	flags := benchFlags(append(logFlags("instead of simulated students, use"),
 		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
 		&cli.IntFlag{Name: "sequences", Value: 512, Usage: "use `N` sequences per epoch if --events is not set"},
 	)...)
@@ -26,9 +26,13 @@ func (p *program) benchAllreduce(c *cli.Context) error {
 	if h < 1 || h > 4096 || c.Int("sequences") < 5 {
 		return usagef("--hidden must be from 1 to 4096, and --sequences must be at least 5")
 	}
+	log, err := p.importBenchLog(c)
+	if err != nil {
+		return err
+	}
 	epoch, err := bench.NewEpoch(bench.Ragged(h), c.Int("sequences"))
-	if err == nil && c.String("events") != "" {
-		epoch, err = bench.NewLogEpoch(c.Context, logOf(c), h)
+	if err == nil && log.Events != "" {
+		epoch, err = bench.NewLogEpoch(c.Context, log, h)
 	}
 	if err != nil {
 		return err

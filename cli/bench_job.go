@@ -20,7 +20,6 @@ import (
 func (p *program) benchJobCommand() *cli.Command {
 	flags := []cli.Flag{
 		&cli.IntFlag{Name: "students", Value: 170_000, Usage: "simulate `N` students, with about 60 answers each"},
-		&cli.StringFlag{Name: "events", Usage: "use the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
 		&cli.BoolFlag{Name: "interleaved", Usage: "simulate a log in order of time, with dates, answer IDs and interleaved students"},
 		&cli.BoolFlag{Name: "import-only", Usage: "time only the import and the shards, and skip training and testing"},
 		&cli.StringFlag{Name: "compare", Usage: "also run the job with this cohort `BINARY`, and print the ratio of each part"},
@@ -29,6 +28,7 @@ func (p *program) benchJobCommand() *cli.Command {
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each program"},
 		&cli.IntFlag{Name: "workers", Value: 1, Usage: "divide the threads among `N` workers; the job trains on one worker"},
 	}
+	flags = append(flags, eventsFlags("instead of simulated students, use")...)
 	c := p.commandWithFormats("job", "", "benchmark a whole job, from the upload of an event log to the test results", flags, p.benchJob, "table", "lines", "json")
 	c.Description = `Starts a temporary "cohort dev" cluster and times "cohort job run" for a rekt model with one epoch.
 Each run has a new cluster, which does not use your configuration or environment variables. The
@@ -63,6 +63,9 @@ func (p *program) benchOnDevCluster(
 	if err != nil {
 		return err
 	}
+	if err := p.setBenchEvents(c, &b); err != nil {
+		return err
+	}
 	ctx, stop := p.untilAbandoned(c.Context)
 	defer stop()
 	dir, err := os.MkdirTemp("", "cohort-bench-")
@@ -88,8 +91,7 @@ func (p *program) benchOnDevCluster(
 	return nil
 }
 
-// jobBenchmarkOf validates the flags and returns the benchmark that they describe. Dir is not set yet, and Events is
-// empty if the events must be simulated.
+// jobBenchmarkOf validates the flags and returns the benchmark that they describe. Dir and Events are not set yet.
 func jobBenchmarkOf(c *cli.Context) (b bench.JobBenchmark, err error) {
 	b.Threads = c.Int("threads")
 	b.Workers = c.Int("workers")
@@ -103,19 +105,11 @@ func jobBenchmarkOf(c *cli.Context) (b bench.JobBenchmark, err error) {
 	if n := c.Int("students"); n < 50 || n > 10_000_000 {
 		return b, usagef("--students is %d; it must be from 50 to 10,000,000", n)
 	}
-	if path := c.String("events"); path != "" {
+	if c.String("events") != "" {
 		for _, name := range []string{"students", "interleaved"} {
 			if c.IsSet(name) {
 				return b, usagef("--events and --%s cannot be combined", name)
 			}
-		}
-		if info, err := os.Stat(path); err != nil {
-			return b, usagef("--events: %v", err)
-		} else if !info.Mode().IsRegular() {
-			return b, usagef("--events %s is not a regular file", path)
-		}
-		if b.Events, err = filepath.Abs(path); err != nil {
-			return b, err
 		}
 	}
 	if b.Compare, err = programOf(c, "compare"); err != nil {

@@ -21,14 +21,12 @@ func (p *program) benchPeersCommand() *cli.Command {
 		kindFlag(),
 		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py, rekt.py and the compiled onednn program"},
 		&cli.StringFlag{Name: "python", Value: "python3", Usage: "`PROGRAM` to use as the Python interpreter; it must have PyTorch installed"},
-		&cli.StringFlag{Name: "events", Usage: "train on the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
-		&cli.StringFlag{Name: "split", Usage: "read each student's cross-validation fold from `FILE:COLUMN` (default: split the students randomly)"},
-		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
 		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
 		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` rounds; each implementation runs once per round"},
 		&cli.IntFlag{Name: "batch", Value: 64, Usage: "batch `SIZE`, in sequences; for rekt, the default is both 32 and 1280"},
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each implementation"},
 	}
+	flags = append(flags, logFlags("instead of simulated students, use")...)
 	flags = append(flags, gpuFlags()...)
 	c := p.benchSubcommand("peers", "compare training speed with PyTorch and oneDNN", flags, p.benchPeers)
 	c.Description = `Every implementation starts from the same weights and trains on the same batches, and the losses
@@ -38,7 +36,7 @@ For dkt, the benchmark times the forward and backward pass of a dense batch (64 
 200 steps), and a full epoch with data loading, the optimizer and validation.
 
 For rekt, it times the training steps of an epoch on the CPU, with dropout and the optimizer. The
-sequences are simulated, and have realistic lengths and no timestamps. Before the timing, eight
+sequences have no timestamps, and are repeated if a log has too few. Before the timing, eight
 steps without dropout must give the same losses and weights. PyTorch prepares its batches outside
 the timing, and uses fewer threads if that is faster. This comparison needs only PyTorch and NumPy.
 
@@ -55,9 +53,9 @@ func (p *program) benchPeers(c *cli.Context) error {
 	var err error
 	switch kind := c.String("kind"); kind {
 	case jobfile.DKT:
-		race, err = newDKTRace(c)
+		race, err = p.newDKTRace(c)
 	case jobfile.ReKT:
-		race, err = newReKTRace(c)
+		race, err = p.newReKTRace(c)
 	default:
 		err = usagef("--kind %q is unknown, want dkt or rekt", kind)
 	}
@@ -93,8 +91,11 @@ type peerRace interface {
 	Run(ctx context.Context, count int, lines io.Writer) (bench.Machine, []bench.Versus, error)
 }
 
-func newDKTRace(c *cli.Context) (*bench.Race, error) {
-	l := logOf(c)
+func (p *program) newDKTRace(c *cli.Context) (*bench.Race, error) {
+	l, err := p.importBenchLog(c)
+	if err != nil {
+		return nil, err
+	}
 	if l.Events == "" {
 		dir, err := os.MkdirTemp("", "cohort-race-")
 		if err != nil {
@@ -114,12 +115,12 @@ func newDKTRace(c *cli.Context) (*bench.Race, error) {
 	return race, nil
 }
 
-func newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
+func (p *program) newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
 	const (
 		defaultHidden          = 32
 		smallBatch, largeBatch = 32, 1280 // the default batch sizes of jobs on small and large logs
 	)
-	for _, flag := range []string{"events", "split", "fold", "gpu", "bf16"} {
+	for _, flag := range []string{"gpu", "bf16"} {
 		if c.IsSet(flag) {
 			return nil, usagef("--%s requires --kind dkt", flag)
 		}
@@ -135,10 +136,28 @@ func newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
 	if c.IsSet("batch") {
 		batches = []int{c.Int("batch")}
 	}
+	load, err := p.rektRaceLoad(c, hidden)
+	if err != nil {
+		return nil, err
+	}
 	return &bench.ReKTRace{
-		Load:    bench.Ragged(hidden).ReKT(rektItems),
+		Load:    load,
 		Batches: batches,
 		Threads: c.Int("threads"),
 		Peer:    bench.ReKTPeer(c.String("programs"), c.String("python")),
 	}, nil
+}
+
+// rektRaceLoad returns the sequences of the log of --events, or simulated sequences.
+func (p *program) rektRaceLoad(c *cli.Context, hidden int) (bench.Load, error) {
+	log, err := p.importBenchLog(c)
+	switch {
+	case err != nil:
+		return bench.Load{}, err
+	case log.Events != "":
+		return bench.NewReKTLogLoad(c.Context, log, hidden)
+	case c.IsSet("split") || c.IsSet("fold"):
+		return bench.Load{}, usagef("--split and --fold divide the students of an event log: pass --events FILE")
+	}
+	return bench.Ragged(hidden).ReKT(rektItems), nil
 }

@@ -8,7 +8,7 @@ import (
 func TestBenchPeers_RejectsInvalidReKTFlags(t *testing.T) {
 	for want, flags := range map[string][]string{
 		`--kind "bkt" is unknown`:         {"--kind", "bkt"},
-		"--events requires --kind dkt":    {"--kind", "rekt", "--events", "log.csv"},
+		"--split and --fold divide":       {"--kind", "rekt", "--fold", "2"},
 		"--gpu requires --kind dkt":       {"--kind", "rekt", "--gpu"},
 		"--batch is 1281":                 {"--kind", "rekt", "--batch", "1281"},
 		"a multiple of 32 units":          {"--kind", "rekt", "--hidden", "33"},

@@ -15,18 +15,21 @@ import (
 func (p *program) benchPipelineCommand() *cli.Command {
 	flags := []cli.Flag{
 		&cli.IntFlag{Name: "students", Value: 42_000, Usage: "simulate `N` students, with about 60 answers each"},
-		&cli.StringFlag{Name: "events", Usage: "use the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
 		&cli.IntFlag{Name: "epochs", Usage: "train for `N` epochs", DefaultText: "training chooses its length"},
 		&cli.StringFlag{Name: "compare", Usage: "also run the pipeline with this cohort `BINARY`, and print the ratios"},
 		&cli.IntFlag{Name: "count", Value: 1, Usage: "run each program `N` times in alternation, and print medians"},
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each program"},
-		&cli.IntFlag{Name: "workers", Value: 2, Usage: "start the cluster with `N` workers"},
+		&cli.IntFlag{Name: "workers", Value: 2, Usage: "start the cluster with `N` workers; if you set this flag, all of them train"},
 	}
+	flags = append(flags, eventsFlags("instead of simulated students, use")...)
 	c := p.commandWithFormats("pipeline", "", "benchmark a default pipeline, from an event log to the first prediction", flags, p.benchPipeline, "table", "lines", "json")
 	c.Description = `Starts a temporary "cohort dev" cluster, runs a pipeline that trains, registers and deploys a rekt
-model with default settings, and then requests one prediction. The gates for AUC and accuracy are off.
-Each run has a new cluster, which does not use your configuration or environment variables. The
-default log has 2.5 million answers.
+model with default settings, and then requests one prediction. The thresholds for data quality, AUC
+and accuracy are off. Each run has a new cluster, which does not use your configuration or
+environment variables. The default log has 2.5 million answers.
+
+Without --workers, the cluster has two workers, and the model trains on one worker, as in a default
+job. With --workers N, the model trains on N workers, which share this machine's threads.
 
 The cluster's CPU time is sampled every 20 ms (on Linux only), and divided equally among the stages
 that are running. It is therefore an estimate for stages that overlap. CPU time and peak memory include
@@ -42,6 +45,9 @@ func (p *program) benchPipeline(c *cli.Context) error {
 	}
 	run := func(ctx context.Context, b bench.JobBenchmark, r *bench.JobReport) error {
 		pipeline := bench.PipelineBenchmark{JobBenchmark: b, Epochs: epochs}
+		if c.IsSet("workers") {
+			pipeline.TrainWorkers = b.Workers
+		}
 		return pipeline.Run(ctx, r, c.Int("count"), p.benchLines(), p.announceRun(c))
 	}
 	printTable := func(r *bench.JobReport) error { return p.printPipelineBenchmark(r, c.Int("count")) }
@@ -107,6 +113,7 @@ func pipelineResultRows(r *bench.JobReport) [][]string {
 		pipelineHeader(r, "RESULT"),
 		pipelineMetricRow(r, "cores busy", bench.PipelineBusy),
 		pipelineMetricRow(r, "peak memory", bench.JobMemory),
+		outcomeRow("training workers", func(o *bench.JobResult) string { return strconv.Itoa(o.TrainWorkers) }),
 		outcomeRow("epochs", func(o *bench.JobResult) string { return strconv.Itoa(o.Epochs) }),
 		outcomeRow("best epoch", func(o *bench.JobResult) string { return strconv.Itoa(o.BestEpoch) }),
 		outcomeRow("test AUC", func(o *bench.JobResult) string { return fmt.Sprintf("%.4f", o.TestAUC) }),

@@ -3,6 +3,7 @@ package cli_test
 import (
 	"encoding/json"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -52,7 +53,6 @@ func TestBench_RejectsInvalidFlags(t *testing.T) {
 		"--sequences must be at least 5":          {"bench", "train", "--sequences", "2"},
 		"--kind \"gpt\" is unknown":               {"bench", "train", "--kind", "gpt"},
 		"a multiple of 32 units":                  {"bench", "kernels", "--kind", "rekt", "--hidden", "33"},
-		"--events requires --kind dkt":            {"bench", "train", "--kind", "rekt", "--events", "nowhere.csv"},
 		"--hidden must be from 1 to 4096":         {"bench", "allreduce", "--hidden", "0"},
 		"--count and --threads":                   {"bench", "data", "--count", "0"},
 		"nowhere.csv: no such file":               {"bench", "train", "--hidden", "8", "--events", "nowhere.csv"},
@@ -69,5 +69,13 @@ func TestBench_RejectsInvalidFlags(t *testing.T) {
 		if r.code == 0 || !strings.Contains(r.err, want) || strings.Count(r.err, "\n") != 1 {
 			t.Errorf("%v: %d %q, want %q", args, r.code, r.err, want)
 		}
+	}
+}
+
+func TestBenchHelp_SeparatesUsersFromContributors(t *testing.T) {
+	got := cohort(t, "", nil, "bench", "--help").out
+	want := regexp.MustCompile(`\A.*\n\nBenchmarks for users:\n(  .*\n)+\nBenchmarks for contributors:\n(  .*\n)+\nExamples:`)
+	if !want.MatchString(got) {
+		t.Errorf("got no match for %s in:\n%s", want, got)
 	}
 }

@@ -33,10 +33,31 @@ type importPreview struct {
 	Columns jobfile.Columns       `json:"columns"`
 	First   []stage.PreviewAnswer `json:"first_answers"`
 	Dataset datasetResult         `json:"dataset"`
+
+	datasetID string
 }
 
 // importLocally runs the import stage in this process, so that it reports exactly what a worker would report. It stores nothing.
-func importLocally(ctx context.Context, spec jobfile.Spec) (preview importPreview, err error) {
+func importLocally(ctx context.Context, spec jobfile.Spec) (importPreview, error) {
+	return importInto(ctx, spec, localFiles{}.Put)
+}
+
+// putFunc stores a blob, like the method Put of lake.Blobs.
+type putFunc func(context.Context, io.Reader) (hash string, size int64, err error)
+
+// importBlobs is a lake.Blobs that reads the client's open files, and writes with put.
+type importBlobs struct {
+	localFiles
+	put putFunc
+}
+
+// Put implements lake.Blobs.
+func (b importBlobs) Put(ctx context.Context, r io.Reader) (hash string, size int64, err error) {
+	return b.put(ctx, r)
+}
+
+// importInto is like importLocally, but stores the dataset with put.
+func importInto(ctx context.Context, spec jobfile.Spec, put putFunc) (preview importPreview, err error) {
 	preview = importPreview{Layout: spec.Data.Layout, Columns: spec.Data.Columns}
 	files := localFiles{}
 	defer files.close()
@@ -50,12 +71,13 @@ func importLocally(ctx context.Context, spec jobfile.Spec) (preview importPrevie
 		return preview, err
 	}
 	stages[0].Code = stagekind.VersionAt(stagekind.Import, run.Level)
-	env := task.Env{Blobs: files, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}
+	env := task.Env{Blobs: importBlobs{files, put}, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}
 	result, first, err := stage.PreviewImport(ctx, env, wire.Assignment{Stage: stages[0], At: run.At, Level: run.Level}, previewAnswers)
 	if err != nil {
 		return preview, err
 	}
 	preview.First = first
+	preview.datasetID = result.Dataset.ID
 	err = json.Unmarshal(result.Result, &preview)
 	return preview, err
 }

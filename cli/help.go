@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -38,8 +39,7 @@ run, 1 if a stage would run, and 255 on an error.
 func (p *program) help(c *call) error {
 	leaf := c.leaf()
 	width := terminalWidth(p.out.w)
-	var rows [][]string
-	title := "Commands:"
+	sections := commandSections(c.subcommands())
 	switch {
 	case leaf == nil:
 		p.printf("%s\n", wrapText(about, width))
@@ -50,16 +50,15 @@ func (p *program) help(c *call) error {
 		if leaf.Description != "" {
 			p.printf("\n%s\n", wrapText(strings.TrimSpace(leaf.Description), width))
 		}
-		title = "\nFlags:"
-		for _, f := range leaf.Flags {
-			rows = append(rows, []string{"  " + flagHead(f), flagUsage(f)})
+		sections = []helpSection{flagSection(leaf.Flags)}
+	}
+	for k, s := range sections {
+		if k > 0 {
+			p.printf("\n")
 		}
-	}
-	for _, b := range c.subcommands() {
-		rows = append(rows, []string{"  " + strings.TrimSpace(b.Name+" "+b.ArgsUsage), b.Usage})
-	}
-	if err := p.printTable(title, wrapLastColumn(rows, width)); err != nil {
-		return err
+		if err := p.printTable(s.title, wrapLastColumn(s.rows, width)); err != nil {
+			return err
+		}
 	}
 	if leaf == nil {
 		p.printf("%s", wrapText(footnote, width))
@@ -67,6 +66,40 @@ func (p *program) help(c *call) error {
 		p.printf("\nExamples:\n  %s\n", strings.Join(examplesOf(c.name()), "\n  "))
 	}
 	return nil
+}
+
+// helpSection is a table of commands or flags in a help text.
+type helpSection struct {
+	title string
+	rows  [][]string
+}
+
+// inCategory returns the commands, which the help then lists under the given heading.
+func inCategory(heading string, commands ...*cli.Command) []*cli.Command {
+	for _, c := range commands {
+		c.Category = heading
+	}
+	return commands
+}
+
+// commandSections returns a section for each group of consecutive commands with the same category.
+func commandSections(commands []*cli.Command) (sections []helpSection) {
+	for k, c := range commands {
+		if k == 0 || c.Category != commands[k-1].Category {
+			sections = append(sections, helpSection{title: cmp.Or(c.Category, "Commands") + ":"})
+		}
+		last := &sections[len(sections)-1]
+		last.rows = append(last.rows, []string{"  " + strings.TrimSpace(c.Name+" "+c.ArgsUsage), c.Usage})
+	}
+	return sections
+}
+
+func flagSection(flags []cli.Flag) helpSection {
+	s := helpSection{title: "\nFlags:"}
+	for _, f := range flags {
+		s.rows = append(s.rows, []string{"  " + flagHead(f), flagUsage(f)})
+	}
+	return s
 }
 
 // flagHead formats a flag's names and value as "-o, --output FORMAT".

@@ -36,12 +36,9 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	if err := p.warnOfImport(c.Context, spec); err != nil {
 		return err
 	}
-	data, err := spec.Data.Section()
+	data, err := exactDataSection(spec.Data)
 	if err != nil {
 		return err
-	}
-	if spec.Data.Columns.Item == "" { // write item: "" explicitly, because an omitted key would select the default column
-		data = strings.Replace(data, "\n    columns: {", "\n    columns: {item: \"\", ", 1)
 	}
 	data = strings.ReplaceAll(data, "\n    ", "\n  ") + "  # to report accuracy for each group of students, add to columns: groups: [school, grade]\n"
 	if template == templates.Features {
@@ -59,6 +56,16 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	}
 	p.printf("%s", text)
 	return nil
+}
+
+// exactDataSection returns a job file's data section. For a log without items, it writes item: "", because an omitted key
+// would select the default column.
+func exactDataSection(s jobfile.DataSpec) (string, error) {
+	text, err := s.Section()
+	if s.Columns.Item == "" {
+		text = strings.Replace(text, "\n    columns: {", "\n    columns: {item: \"\", ", 1)
+	}
+	return text, err
 }
 
 // featurePipelineName returns a valid job name that differs from the name of the log's imports and training jobs.

@@ -3,8 +3,10 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -28,6 +30,7 @@ func TestBenchPipeline_ComparesPrograms(t *testing.T) {
 		`(?m)^cores busy +\d+ % +\d+ % `,
 		`(?m)^peak memory +[\d,]+ MB +[\d,]+ MB `,
 		`(?m)^calibration error +0\.\d{4} +0\.\d{4} +-$`,
+		`(?m)^training workers +1 +1 +-$`,
 		`The weights are the same`,
 	} {
 		if !regexp.MustCompile(want).Match(out) {
@@ -36,10 +39,11 @@ func TestBenchPipeline_ComparesPrograms(t *testing.T) {
 	}
 }
 
-func TestBenchPipeline_TrainsForTheGivenEpochsOnOneWorker(t *testing.T) {
+func TestBenchPipeline_UsesTheGivenLogEpochsAndWorkers(t *testing.T) {
 	t.Parallel()
 	tiertest.SkipSlow(t)
-	out, err := benchCommand(t, "pipeline", "--students", "100", "--epochs", "2", "--workers", "1", "-o", "json", "--quiet").Output()
+	log := writeUntidyLog(t)
+	out, err := benchCommand(t, "pipeline", "--events", log, "--epochs", "2", "--workers", "2", "-o", "json", "--quiet").Output()
 	var r bench.JobReport
 	if err != nil || json.Unmarshal(out, &r) != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -47,6 +51,9 @@ func TestBenchPipeline_TrainsForTheGivenEpochsOnOneWorker(t *testing.T) {
 	got := r.Cohort
 	if got.Epochs != 2 || got.BestEpoch == 0 || got.TestAUC <= 0.5 || got.CalibrationError <= 0 || !slices.Contains(got.Stages, "deploy") {
 		t.Errorf("got %+v, want 2 epochs, a best epoch, test metrics and a deploy stage", got.JobOutcome)
+	}
+	if got.TrainWorkers != 2 {
+		t.Errorf("training workers = %d, want 2", got.TrainWorkers)
 	}
 	sum := got.Metrics[bench.StageCPU(bench.PipelineOutside)].Median
 	for _, stage := range got.Stages {
@@ -69,4 +76,24 @@ func TestBenchPipeline_RejectsInvalidEpochs(t *testing.T) {
 	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 || !bytes.Contains(out, []byte("--epochs is 0")) {
 		t.Errorf("got %v and %q, want exit code 2 and an error about --epochs", cmd.ProcessState, out)
 	}
+}
+
+// writeUntidyLog returns a directory with a log that has its own column names and no items. A tenth of its rows have no
+// skill, so the log fails a default validation.
+func writeUntidyLog(t *testing.T) string {
+	t.Helper()
+	text := []byte("student,topic,correct,timestamp\n")
+	for row := range 2000 {
+		topic := fmt.Sprint("t", row%4)
+		if row%10 == 0 {
+			topic = ""
+		}
+		isCorrect := row%7 <= 2*(row%4)
+		text = fmt.Appendf(text, "s%d,%s,%t,%d\n", row/20, topic, isCorrect, 1_700_000_000+60*row)
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "answers.csv"), text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
 }

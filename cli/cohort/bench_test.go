@@ -153,13 +153,13 @@ func TestBenchJob_ExplainsErrors(t *testing.T) {
 		{[]string{"--students", "3"}, 2, "--students is 3"},
 		{[]string{"--count", "0"}, 2, "--count is 0"},
 		{[]string{"--events", "nowhere.csv"}, 2, "nowhere.csv"},
-		{[]string{"--events", t.TempDir()}, 2, "not a regular file"},
+		{[]string{"--events", os.DevNull}, 2, "not a regular file"},
 		{[]string{"--events", log, "--students", "60"}, 2, "cannot be combined"},
 		{[]string{"--events", log, "--interleaved"}, 2, "cannot be combined"},
 		{[]string{"--compare", "./nowhere"}, 2, "--compare ./nowhere"},
 		{[]string{"--compare", writeScript(t, "echo hello")}, 1, "not a working cohort binary"},
 		{[]string{"--duckdb-python", writeScript(t, "echo no module duckdb >&2; exit 1")}, 1, "no module duckdb"},
-		{[]string{"--events", log}, 1, "user_id"},
+		{[]string{"--events", log}, 1, "--student COLUMN"},
 	} {
 		cmd := benchJob(t, c.args...)
 		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != c.code || !bytes.Contains(out, []byte(c.want)) {
