@@ -84,3 +84,14 @@ func TestCacheLog_AcceptsADirectory(t *testing.T) {
 		t.Errorf("got %v, want no error", err)
 	}
 }
+
+func TestNewLogEpoch_UsesTheImportedDataset(t *testing.T) {
+	imported, _, err := writePairedLog(t, 30).dataset(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := Log{Events: "unread.parquet", Imported: imported, Window: 200}
+	if _, err := NewLogEpoch(t.Context(), l, 4); err != nil {
+		t.Errorf("got %v, want no error", err)
+	}
+}
