@@ -9,12 +9,9 @@ import (
 	"cohort/worker/device"
 )
 
-// checkGPUs returns a finding for each GPU of this machine. A machine without an NVIDIA device has no findings.
+// checkGPUs returns a finding for each GPU of this machine, or a warning if the binary or the machine suggests that a GPU is missing.
 func checkGPUs(ctx context.Context) []finding {
 	gpus, err := device.GPUs()
-	if err == nil && len(gpus) == 0 {
-		err = device.ExplainNoGPU()
-	}
 	if err != nil {
 		return []finding{{"gpu", "warn", "no GPU can be used: " + err.Error()}}
 	}

@@ -49,8 +49,9 @@ type cluster struct {
 	views         []wire.TasksReply // canned replies that Tasks returns first
 	lost          []wire.TokenOf
 	gone          bool
-	erased        uint64      // identifies the latest erasure of students; Renew returns it
-	refuse        *wire.Error // if set, Result rejects results with this error
+	erased        uint64        // identifies the latest erasure of students; Renew returns it
+	refuse        *wire.Error   // if set, Result rejects results with this error
+	gpuUse        []wire.GPUUse // from the last renewal
 	renewed       map[wire.TokenOf]time.Time
 	results       []wire.TaskResult
 	checkpoints   []wire.PutCheckpoint
@@ -180,6 +181,7 @@ func (c *cluster) Renew(ctx context.Context, _ string, r wire.RenewRequest) (wir
 	if err := c.check(ctx); err != nil {
 		return wire.RenewReply{}, err
 	}
+	c.gpuUse = r.GPUUse
 	reply := wire.RenewReply{Erased: c.erased, Gone: c.gone || r.Session != c.sessions[len(c.sessions)-1]}
 	for _, t := range r.Tasks {
 		if a, ok := c.assignments[t.Task]; !ok || a.Task.Token != t.Token {

@@ -42,3 +42,15 @@ func (n *Node) CheckReady() error {
 		return fmt.Errorf("worker %s has not registered with a coordinator yet", n.cfg.ID)
 	}
 }
+
+// CheckHasGPU returns an error if the node found no GPU when it started. A suspended GPU counts as found.
+func (n *Node) CheckHasGPU() error {
+	switch {
+	case len(n.cfg.GPUs) > 0:
+		return nil
+	case n.cfg.noGPUReason != nil:
+		return fmt.Errorf("worker %s has no GPU: %w", n.cfg.ID, n.cfg.noGPUReason)
+	default:
+		return fmt.Errorf(`worker %s has no GPU: check that its binary was built with "make build-gpu"`, n.cfg.ID)
+	}
+}

@@ -43,6 +43,7 @@ type Node struct {
 	tasksWG      sync.WaitGroup // goroutines of tasks; runSessions waits for them
 	gossipClient *gossipClient
 	machine      *machine.Meter
+	gpuMeter     *device.GPUMeter
 	eraser       *cacheEraser
 
 	memory        *budget.Budget
@@ -91,6 +92,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		reports: newReports(c.API), renewNow: make(chan struct{}, 1), ready: make(chan struct{}),
 		cancel: cancel, leaseTerm: defaultLease, tasks: map[string]*runningTask{}, machine: machine.NewMeter(time.Second),
 		eraser: openCacheEraser(c.cacheDir()), process: newSession(), registering: make(chan struct{}, 1),
+		gpuMeter: device.NewGPUMeter(len(c.GPUs), c.ReadGPU, log),
 	}
 	if c.CheckArithmetic == nil {
 		n.cfg.CheckArithmetic = func(context.Context) error { return device.CheckCPU(path) }
@@ -105,6 +107,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		n.wg.Go(func() { c.Keys.Run(ctx) })
 	}
 	n.wg.Go(func() { n.reports.run(ctx) })
+	n.wg.Go(func() { n.gpuMeter.Run(ctx) })
 	n.wg.Go(func() {
 		n.encryptOldCache(ctx)
 		n.checkArithmetic(ctx)

@@ -67,6 +67,7 @@ type Config struct {
 	Resources wire.Resources  // zero fields default to the machine's capacity
 	GPUs      []wire.GPU      // if nil, the machine's GPUs are detected
 	OpenGPU   device.OpenGPU  // defaults to cuda.Start
+	ReadGPU   device.ReadGPU  // defaults to device.ReadGPUUse
 	Kernels   string          // auto | avx512 | avx2 | neon | portable; empty is auto
 	Exec      []string        // programs that exec stages may run (see stage.CheckExec); empty disables exec
 	Version   string
@@ -96,6 +97,8 @@ type Config struct {
 	ListCoordinators func(ctx context.Context) ([]wire.Coordinator, error)
 	// SetCoordinators receives the coordinators' API addresses after each lease renewal. It may be nil.
 	SetCoordinators func(addrs []string)
+
+	noGPUReason error // the error of the GPUs' detection; set by fillDefaults
 }
 
 // Listen opens a listener, and returns it with the address at which other nodes reach it.
@@ -152,13 +155,13 @@ func (c *Config) fillDefaults() {
 		c.WriteDisk = writeTempFile
 	}
 	if c.GPUs == nil {
-		var err error
-		if c.GPUs, err = device.GPUs(); err == nil && len(c.GPUs) == 0 {
-			err = device.ExplainNoGPU()
-		}
-		if err != nil {
-			c.Logger.Warn("no GPU can be used", "worker", c.ID, "err", err)
-		}
+		c.GPUs, c.noGPUReason = device.GPUs()
+	}
+	if c.noGPUReason != nil {
+		c.Logger.Warn("no GPU can be used", "worker", c.ID, "err", c.noGPUReason)
+	}
+	if c.ReadGPU == nil {
+		c.ReadGPU = device.ReadGPUUse
 	}
 	c.GPUs = c.GPUs[:min(len(c.GPUs), len(c.Resources.GPUs))]
 	for k := range c.GPUs {

@@ -222,6 +222,8 @@ type NodeView struct {
 	Tasks   []string    `json:"tasks"`
 	// Unreachable describes each address of the worker to which the leader cannot connect.
 	Unreachable []string `json:"unreachable,omitempty"`
+	// GPUUse has the measured usage of the worker's GPUs, in the order of its GPUs. It is empty if the worker has not reported it.
+	GPUUse []GPUUse `json:"gpu_use,omitempty"`
 }
 
 // UnreachableAdvice tells an operator what to do about the entries of NodeView.Unreachable.
@@ -257,6 +259,7 @@ type RenewRequest struct {
 	Session string      `json:"session"`
 	Tasks   []TokenOf   `json:"tasks"`
 	Machine *MachineUse `json:"machine,omitempty"`
+	GPUUse  []GPUUse    `json:"gpu_use,omitempty"` // in the order of the node's GPUs
 }
 
 // RenewReply lists the assignments that the node no longer holds.

@@ -52,3 +52,12 @@ const NoGPU = -1
 func (g GPUs) First() int {
 	return slices.IndexFunc(g[:], func(percent int) bool { return percent > 0 })
 }
+
+// GPUUse is the latest measured usage of a GPU by all processes. A value is absent if the GPU does not support it, or if the
+// worker cannot read it. It is not replicated.
+type GPUUse struct {
+	// UtilizationPercent is the percentage of the driver's last sample period during which a kernel was running.
+	UtilizationPercent *int64 `json:"utilization_percent,omitempty"`
+	MemoryBytes        *int64 `json:"memory_bytes,omitempty"` // memory in use, without the memory that the driver reserves
+	TemperatureCelsius *int64 `json:"temperature_celsius,omitempty"`
+}

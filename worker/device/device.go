@@ -1,4 +1,4 @@
-// Package device detects a worker's hardware resources: CPU cores, memory and GPUs.
+// Package device detects a worker's hardware resources: CPU cores, memory and GPUs. It also measures the GPUs' usage.
 package device
 
 import (

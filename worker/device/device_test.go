@@ -44,12 +44,12 @@ func TestInventory_RespectsProcessLimits(t *testing.T) {
 	}
 }
 
-func TestExplainNoGPU_ReportsOnlyAnUnusedDevice(t *testing.T) {
+func TestExplainUnusedDevice_ReportsOnlyAnUnusedDevice(t *testing.T) {
 	t.Parallel()
-	if err := explainNoGPU(fstest.MapFS{"dev/null": {}}); err != nil {
+	if err := explainUnusedDevice(fstest.MapFS{"dev/null": {}}); err != nil {
 		t.Errorf("without a device: got %v, want nil", err)
 	}
-	if explainNoGPU(fstest.MapFS{"dev/nvidiactl": {}}) == nil {
+	if explainUnusedDevice(fstest.MapFS{"dev/nvidiactl": {}}) == nil {
 		t.Error("with a device: got nil, want an error")
 	}
 }

@@ -3,19 +3,23 @@
 package device
 
 import (
+	"errors"
+	"fmt"
+
 	"github.com/NVIDIA/go-nvml/pkg/dl"
-	"github.com/NVIDIA/go-nvml/pkg/nvml"
 
 	"cohort/coordinator/wire"
 	"cohort/kernels/cuda"
 )
 
-// GPUs returns the GPUs that this process may use. If the machine has a driver but no GPU can be
-// used, the error says why.
+// GPUs returns the GPUs that this process may use. If it finds no GPU, the error says why.
 func GPUs() ([]wire.GPU, error) {
 	found, err := cuda.GPUs()
-	if err != nil || len(found) == 0 {
-		return nil, err
+	if err == nil && len(found) == 0 {
+		err = explainNoGPU()
+	}
+	if err != nil {
+		return nil, fmt.Errorf(`%w; see "cohort docs gpu-monitoring"`, err)
 	}
 	driver := driverVersion()
 	all := make([]wire.GPU, len(found))
@@ -25,25 +29,13 @@ func GPUs() ([]wire.GPU, error) {
 	return all, nil
 }
 
-// driverVersion returns the driver version for display, or "" if NVML cannot report it. NVML's functions are bound
-// lazily, and calling a missing function crashes the process, so driverVersion looks them up first.
-func driverVersion() string {
-	library := dl.New("libnvidia-ml.so.1", dl.RTLD_LAZY|dl.RTLD_GLOBAL)
-	if library.Open() != nil {
-		return ""
+// explainNoGPU says why CUDA counts no GPU. The count is also 0 if the driver cannot be loaded, so explainNoGPU loads the
+// driver again to get the dynamic loader's reason.
+func explainNoGPU() error {
+	driver := dl.New("libcuda.so.1", dl.RTLD_NOW)
+	if err := driver.Open(); err != nil {
+		return fmt.Errorf("cannot load the NVIDIA driver: %w", err)
 	}
-	defer library.Close() //nolint:errcheck // a failure here is harmless
-	for _, name := range []string{"nvmlInit_v2", "nvmlSystemGetDriverVersion", "nvmlShutdown"} {
-		if library.Lookup(name) != nil {
-			return ""
-		}
-	}
-	if nvml.Init() != nvml.SUCCESS {
-		return ""
-	}
-	defer nvml.Shutdown() //nolint:errcheck // a failure here is harmless
-	version, _ := nvml.SystemGetDriverVersion()
-	return version
+	defer driver.Close() //nolint:errcheck // a failure here is harmless
+	return errors.New("the NVIDIA driver reports no GPU")
 }
-
-const noGPUReason = "CUDA found no GPU: check that libcuda.so.1 can be loaded, that this process may open /dev/nvidia*, and CUDA_VISIBLE_DEVICES"

@@ -2,9 +2,14 @@
 
 package device
 
-import "cohort/coordinator/wire"
+import (
+	"os"
 
-// GPUs returns nil, because this binary was built without GPU support.
-func GPUs() ([]wire.GPU, error) { return nil, nil }
+	"cohort/coordinator/wire"
+)
 
-const noGPUReason = `this binary was built without GPU support: see "cohort docs gpu"`
+// GPUs returns no GPU, because this binary was built without GPU support. It returns an error if the machine has an NVIDIA device.
+func GPUs() ([]wire.GPU, error) { return nil, explainUnusedDevice(os.DirFS("/")) }
+
+// ReadGPUUse returns no readings, because this binary was built without GPU support.
+func ReadGPUUse(int) (wire.GPUUse, error) { return wire.GPUUse{}, nil }

@@ -102,6 +102,8 @@ type Leases interface {
 	Length() time.Duration
 	// Machine returns the resource usage of a worker's machine, or nil if it is unknown.
 	Machine(node string) *wire.MachineUse
+	// GPUUse returns the usage of a worker's GPUs, or nil if it is unknown.
+	GPUUse(node string) []wire.GPUUse
 }
 
 // RoundRequests collects, on the leader, the requests of tasks that are waiting for their next training round, the

@@ -42,6 +42,7 @@ func (a *api) getNode(r *http.Request, v *state.View, on *state.Watch) (wire.Nod
 
 func (a *api) nodeView(v *state.View, on *state.Watch, n *wire.Node) wire.NodeView {
 	view := wire.NodeView{Node: *n, Alive: a.Workers.Alive(n.ID), Machine: a.Leases.Machine(n.ID), Tasks: []string{}}
+	view.GPUUse = a.Leases.GPUUse(n.ID)
 	view.Reason = state.DrainReason(v, on, n)
 	tasks := v.TasksOf(on, n.ID)
 	view.Unreachable = a.unreachablePorts(n, tasks)

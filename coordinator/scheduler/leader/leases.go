@@ -23,7 +23,7 @@ type Leases struct {
 	renewed    map[string]time.Time // time of the last renewal or registration, by node
 	expired    map[string]string    // session whose lease has expired, by node
 	gossipDead map[string]bool      // nodes that gossip has declared dead
-	machines   map[string]wire.MachineUse
+	usage      map[string]workerUsage
 	checked    time.Time // time of the last call of extendAfterPause; zero after a reset
 }
 
@@ -35,7 +35,7 @@ func newLeases(c *consensus.Node, s *state.Store, length time.Duration) *Leases 
 		renewed:    map[string]time.Time{},
 		expired:    map[string]string{},
 		gossipDead: map[string]bool{},
-		machines:   map[string]wire.MachineUse{},
+		usage:      map[string]workerUsage{},
 	}
 }
 
@@ -53,7 +53,7 @@ func (l *Leases) reset() {
 	clear(l.renewed)
 	clear(l.expired)
 	clear(l.gossipDead)
-	clear(l.machines)
+	clear(l.usage)
 	l.checked = time.Time{}
 }
 
@@ -103,7 +103,7 @@ func (l *Leases) Renew(ctx context.Context, id string, r wire.RenewRequest) (wir
 	if renewed := l.renew(id, r.Session); !renewed {
 		return wire.RenewReply{Gone: true}, nil
 	}
-	l.recordMachine(id, r.Machine)
+	l.recordUsage(id, r)
 
 	reply := wire.RenewReply{Lost: []wire.TokenOf{}, Level: v.Level(), Erased: l.erased.Load()}
 	for _, held := range r.Tasks {
@@ -127,27 +127,6 @@ func (l *Leases) renew(id, session string) bool {
 	l.renewed[id] = time.Now()
 	delete(l.gossipDead, id)
 	return true
-}
-
-// recordMachine records the load of a worker's machine. use is nil if the worker did not report it.
-func (l *Leases) recordMachine(id string, use *wire.MachineUse) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if use == nil {
-		delete(l.machines, id)
-		return
-	}
-	l.machines[id] = *use
-}
-
-// Machine returns the load of a worker's machine, or nil if it is unknown.
-func (l *Leases) Machine(id string) *wire.MachineUse {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if use, ok := l.machines[id]; ok {
-		return &use
-	}
-	return nil
 }
 
 // recordGossip records whether gossip considers a worker to be alive.
@@ -199,7 +178,7 @@ func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
 		if n.Status == wire.NodeDown {
 			delete(l.renewed, n.ID)
 			delete(l.expired, n.ID)
-			delete(l.machines, n.ID)
+			delete(l.usage, n.ID)
 			continue
 		}
 		silent := time.Since(l.lastRenewal(n.ID))

@@ -172,6 +172,15 @@ DRIVER cuDeviceGetName(char* name, int size, CUdevice)
     return CUDA_SUCCESS;
 }
 
+// The last byte is the ordinal. The emulated NVML (worker/device/testdata/nvml.c) knows the same UUIDs.
+DRIVER cuDeviceGetUuid_v2(CUuuid* uuid, CUdevice device)
+{
+    for (int k = 0; k < 15; k++)
+        uuid->bytes[k] = char(0x11 * k);
+    uuid->bytes[15] = char(device);
+    return CUDA_SUCCESS;
+}
+
 DRIVER cuDeviceTotalMem(size_t* bytes, CUdevice)
 {
     *bytes = profile().memoryBytes;
