@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +16,16 @@ import (
 	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
+
+// serveGPUMetrics stands in for a worker with GPUs, and returns its address. A test of package worker compares the file with the
+// metrics that a worker exports.
+func serveGPUMetrics(t *testing.T) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.ServeFile(w, r, "../worker/testdata/gpu_metrics.txt")
+	}))
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
 
 // On a working cluster, every dashboard panel has data, and no alerting rule fires.
 func TestDashboard_HasDataInEveryPanel(t *testing.T) {
@@ -27,7 +38,7 @@ func TestDashboard_HasDataInEveryPanel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	base := prometheus(t, map[string]string{"cohort": api, "cohort-workers": metrics}, rules)
+	base := prometheus(t, map[string]string{"cohort": api, "cohort-workers": metrics, "cohort-gpus": serveGPUMetrics(t)}, rules)
 	events := simulated(t, simulate.Config{Students: 100, Skills: 5, Answers: 20, Seed: 3})
 	o := cohort(t, jobOf(events)+"kind: pipeline\n"+
 		"register: {model: algebra, promote: true}\ngates: {auc: 0.1, accuracy: 0.1, improvement: 0}\ndeploy: {replicas: 1}\n", nil, "job", "run", "-", "-o", "json", "--addr", api)

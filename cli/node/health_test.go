@@ -71,6 +71,8 @@ func TestWorkerProbes_StayReadyWithoutCoordinatorOnceRegistered(t *testing.T) {
 		registered.MetricsAddr() + "/ready":   http.StatusOK,
 		unregistered.MetricsAddr() + "/live":  http.StatusOK,
 		unregistered.MetricsAddr() + "/ready": http.StatusServiceUnavailable,
+
+		registered.MetricsAddr() + "/ready?gpu=required": http.StatusServiceUnavailable,
 	} {
 		client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
 		r, err := client.Get("http://" + probe) //nolint:noctx // the client has a timeout

@@ -18,7 +18,7 @@ import (
 func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	mux := http.NewServeMux()
 	log := c.Logger
-	handler := machine.Handler(machine.Registry(c.DataDir, node.Metrics()), log)
+	handler := machine.Handler(machine.Registry(c.DataDir, node.Metrics(), node.GPUMetrics()), log)
 	var profiles http.Handler = http.HandlerFunc(serveProfile)
 	if p := c.protection; p.credentials != nil {
 		l = pki.Listen(l, p.credentials.PublicServer(nil), p.plain)
@@ -29,7 +29,7 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	mux.Handle("GET /metrics", handler)
 	mux.Handle("GET /v1/debug/pprof/{profile}", profiles)
 	mux.Handle("GET /live", probeHandler(node.Live))
-	mux.Handle("GET /ready", probeHandler(node.CheckReady))
+	mux.Handle("GET /ready", readinessHandler(node))
 	s := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: panics.ServerLog(log)}
 	go func() { // exits when the server is closed
 		if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
@@ -37,6 +37,18 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 		}
 	}()
 	return s
+}
+
+// readinessHandler serves a worker's readiness probe. With the query gpu=required, the worker must also have a GPU. A query
+// lets the Helm chart run older images, which would reject an unknown path or configuration key.
+func readinessHandler(node *worker.Node) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		check := node.CheckReady
+		if r.URL.Query().Get("gpu") == "required" {
+			check = func() error { return errors.Join(node.CheckHasGPU(), node.CheckReady()) }
+		}
+		probeHandler(check).ServeHTTP(w, r)
+	})
 }
 
 // probeHandler responds with status 200, or with 503 and the reason if check fails.

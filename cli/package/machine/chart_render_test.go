@@ -171,6 +171,16 @@ func TestChart_GPUWorkersHaveTheirOwnImageAndRuntime(t *testing.T) {
 	}
 }
 
+func TestChart_OnlyGPUWorkersNeedAGPUToBeReady(t *testing.T) {
+	r := mustRender(t, chartDir, nil, "gpuWorkers.replicas=1")
+	for name, want := range map[string]string{"learn-worker": "/ready", "learn-gpu-worker": "/ready?gpu=required"} {
+		pod := r.object(t, "StatefulSet/"+name).Spec.Template.Spec
+		if got := pod.Containers[0].ReadinessProbe.HTTPGet.Path; got != want {
+			t.Errorf("%s: readiness path = %q, want %q", name, got, want)
+		}
+	}
+}
+
 // Kubernetes rejects an upgrade that changes a StatefulSet's immutable fields, so the test pins them.
 func TestChart_KeepsImmutableFields(t *testing.T) {
 	r := mustRender(t, chartDir, nil, "gpuWorkers.replicas=1,podLabels.team=research")

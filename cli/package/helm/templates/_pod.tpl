@@ -87,7 +87,7 @@ spec:
         timeoutSeconds: 5
         failureThreshold: 6
       readinessProbe:
-        httpGet: {path: {{ .readyPath }}, port: {{ .probePort }}, scheme: {{ $scheme }}}
+        httpGet: {path: {{ .readyPath | quote }}, port: {{ .probePort }}, scheme: {{ $scheme }}}
         periodSeconds: 5
         timeoutSeconds: 5
       {{- /* The pause lets the Service drop the pod first. The image has no shell, and the sleep action needs Kubernetes 1.30. */}}

@@ -7,7 +7,9 @@
 {{- $config := include "cohort.config.worker" (dict "root" $ "values" $values) }}
 {{- $resources := dict "requests" (dict "cpu" (toString $values.cores) "memory" $values.memory) "limits" (dict "memory" $values.memory) }}
 {{- $image := include "cohort.image" $ }}
+{{- $readyPath := "/ready" }}
 {{- if eq $kind "gpuWorkers" }}
+{{- $readyPath = "/ready?gpu=required" }}
 {{- /* The standard image has no GPU support. An image that is named for GPUs serves all pods. */}}
 {{- if not (contains "gpu" (base $image)) }}
 {{- $image = printf "%s-gpu:%v" $.Values.image.repository $.Values.image.tag }}
@@ -32,7 +34,7 @@ spec:
   template:
     {{- include "cohort.pod" (dict "root" $ "values" $values "component" $group.component "role" "worker"
           "file" (printf "%s.yaml" $kind) "config" $config "tokens" (list "worker-token")
-          "probePort" "metrics" "readyPath" "/ready" "image" ($values.image | default $image)
+          "probePort" "metrics" "readyPath" $readyPath "image" ($values.image | default $image)
           "ports" (dict "members" 7075 "serve" 7076 "gossip" 7072 "metrics" (splitList ":" (fromYaml $config).metrics | last))
           "resources" $resources) | nindent 4 }}
   volumeClaimTemplates:
