@@ -38,14 +38,18 @@ func (p *program) nodeListCommand() *cli.Command {
 					usedMemory(n), cpu, ram, valueOrDash(n.Kernels), valueOrDash(n.Addr), fmt.Sprint(len(n.Tasks)),
 				}
 			})
-		if err == nil && p.format != "json" && !p.quiet {
-			p.printSuspensions(nodes)
+		if err != nil || p.format == "json" || p.quiet {
+			return err
 		}
-		return err
+		p.printSuspensions(nodes)
+		return p.printGPUs(nodes)
 	})
 	c.Description = `CORES and MEMORY show how much of the worker's capacity is allocated to tasks. The memory of
 small tasks is not counted, nor are the idle cores that tasks borrow. CPU and RAM show the actual
-usage of the whole machine.`
+usage of the whole machine.
+
+If workers have GPUs, a second table shows each GPU's measured usage. A dash means that the GPU
+does not support the value, or that the worker cannot read it.`
 	return c
 }
 
@@ -66,10 +70,10 @@ func (p *program) printSuspensions(nodes []wire.NodeView) {
 	}
 }
 
-// gpuUsage describes each of a worker's GPUs and its memory usage.
+// gpuUsage describes each of a worker's GPUs, and the share that is allocated to tasks.
 func gpuUsage(n wire.NodeView) (all []string) {
 	for k, g := range n.GPUs {
-		use := fmt.Sprintf("%d %% used", n.Used.GPUs[k])
+		use := fmt.Sprintf("%d %% allocated", n.Used.GPUs[k])
 		if n.Resources.GPUs[k] == 0 {
 			use = "suspended: " + cmp.Or(g.Fault, "see the worker's log")
 		}

@@ -1,6 +1,6 @@
 import { path, write } from '../lib/api'
 import { memory } from '../lib/format'
-import { useLive } from '../lib/live'
+import { type Live, useLive } from '../lib/live'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Coordinator, Node } from '../lib/types'
@@ -9,21 +9,23 @@ import { Bar } from '../ui/bar'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
+import { GPUs } from './cluster-gpus'
 import { Rounds } from './rounds'
 
 export function Cluster() {
+  const nodes = useLive<Node[]>('/v1/nodes', '10s')
   return (
     <>
       <h1>Cluster</h1>
-      <Workers />
+      <Workers nodes={nodes} />
+      <GPUs nodes={nodes.value ?? []} />
       <Rounds />
       <Coordinators />
     </>
   )
 }
 
-function Workers() {
-  const nodes = useLive<Node[]>('/v1/nodes', '10s')
+function Workers({ nodes }: { nodes: Live<Node[]> }) {
   const operator = useMay('operator')
   return (
     <section>
@@ -58,7 +60,7 @@ function Workers() {
                 },
                 { head: 'CPU cores', cell: (n) => <Cores of={n} /> },
                 { head: 'Memory', cell: (n) => <Memory of={n} /> },
-                { head: 'GPUs', wide: all.every((n) => !n.gpus?.length), cell: (n) => <GPUs of={n} /> },
+                { head: 'GPUs', wide: true, cell: (n) => n.gpus?.length || '–' },
                 { head: 'Kernels', wide: true, cell: (n) => n.kernels },
                 ...(operator ? [{ head: 'Actions', cell: (n: Node) => <Drain node={n} /> }] : []),
               ]}
@@ -149,25 +151,6 @@ interface ShareProps {
 function Share({ used, all, text, what }: ShareProps) {
   const tone = what === 'allocated' ? 'busy' : 'good'
   return <Bar share={all > 0 ? used / all : 0} label={`${text(used)} of ${text(all)} ${what}`} tone={tone} />
-}
-
-function GPUs({ of: n }: { of: Node }) {
-  if (!n.gpus || n.gpus.length === 0) return <>–</>
-  return (
-    <>
-      {n.gpus.map((g, k) => (
-        <Bar
-          key={k}
-          share={(n.used.gpus?.[k] ?? 0) / 100}
-          label={
-            n.resources.gpus?.[k]
-              ? `${n.used.gpus?.[k] ?? 0} % of ${g.name}`
-              : `${g.name}, suspended: ${g.fault || 'see the log of the worker'}`
-          }
-        />
-      ))}
-    </>
-  )
 }
 
 function Drain({ node: n }: { node: Node }) {
