@@ -17,13 +17,14 @@ import (
 
 func (p *program) benchCommand() *cli.Command {
 	forUsers := inCategory("Benchmarks for users",
-		p.benchPipelineCommand(), p.benchJobCommand(), p.benchTrainCommand(), p.benchServeCommand(), p.benchSecureCommand(),
+		p.benchClusterCommand(), p.benchPipelineCommand(), p.benchJobCommand(), p.benchTrainCommand(),
+		p.benchServeCommand(), p.benchSecureCommand(),
 	)
 	forContributors := inCategory("Benchmarks for contributors",
 		p.benchKernelsCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchPeersCommand(),
 	)
 	return &cli.Command{
-		Name: "bench", Usage: "run performance benchmarks on this machine", HideHelp: true,
+		Name: "bench", Usage: "run performance benchmarks on your cluster or on this machine", HideHelp: true,
 		Subcommands: append(forUsers, forContributors...),
 	}
 }
