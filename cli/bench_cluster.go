@@ -16,8 +16,8 @@ import (
 
 func (p *program) benchClusterCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "workers", Usage: "comma-separated `NUMBERS` of workers", DefaultText: "1, 2, 4, … up to the cluster's size"},
-		&cli.IntFlag{Name: "epochs", Usage: "train for `N` epochs, for a short trial", DefaultText: "as in the job file"},
+		&cli.StringFlag{Name: "workers", Usage: "comma-separated `NUMBERS` of workers (default 1, 2, 4, … up to the cluster's size)"},
+		&cli.IntFlag{Name: "epochs", Usage: "train for `N` epochs, for a short trial"},
 		&cli.BoolFlag{Name: "gpu", Usage: "compare training on CPUs with training on GPUs"},
 		setFlag(),
 	)
@@ -122,19 +122,22 @@ func listBenchmarkWorkers(ctx context.Context, api *client.Client) ([]wire.NodeV
 }
 
 // benchmarkFollower returns a function for sizing.Benchmark.Await that shows each job's progress.
-func (p *program) benchmarkFollower(api *client.Client, runs int) func(context.Context, string, sizing.Size) error {
+func (p *program) benchmarkFollower(api *client.Client, runs int) func(context.Context, string, sizing.Size) (bool, error) {
 	started := 0
-	return func(ctx context.Context, job string, size sizing.Size) error {
+	return func(ctx context.Context, job string, size sizing.Size) (hadOutage bool, err error) {
 		if size.Workers == 0 {
 			p.inform("reading the data (job %s)", job)
 		} else {
 			started++
 			p.inform("\nrun %d of %d, on %s (job %s)", started, runs, size, job)
 		}
-		j, err := p.follow(ctx, api, job)
-		if err != nil {
-			return err
+		j, err := p.followNotingOutages(ctx, api, job, func() { hadOutage = true })
+		if ctx.Err() != nil {
+			p.inform("stopping job %s", job)
 		}
-		return jobError(j)
+		if err != nil {
+			return hadOutage, err
+		}
+		return hadOutage, jobError(j)
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cohort/bench/sizing"
@@ -23,7 +24,7 @@ func (p *program) printSizing(r *sizing.Report) error {
 	p.printf("\n")
 	if r.Reading != nil {
 		s := r.Reading.Stages[0]
-		p.printf("Stage %s ran once, and took another %s with %s.\n", s.Name, formatStageTime(s.MS), formatPeakMemory(&s.StageUsage))
+		p.printf("Stage %s ran once, and took another %s with %s of memory.\n", s.Name, formatStageTime(s.MS), formatPeakMemory(&s.StageUsage))
 		p.printDisturbances("Stage "+s.Name, r.Reading.Disturbances)
 	}
 	for _, run := range r.Runs {
@@ -53,9 +54,20 @@ func sizingRows(runs []sizing.Run) (rows [][]string) {
 	}
 	addRow("total", func(run sizing.Run) string { return formatStageTime(run.MS) })
 	addRow("speedup", func(run sizing.Run) string { return fmt.Sprintf("%.2f", run.Speedup) })
+	addRow("training workers", countTrainingWorkers)
 	addRow("CPU time", func(run sizing.Run) string { return formatCPUTime(&run.StageUsage) })
 	addRow("peak memory", func(run sizing.Run) string { return formatPeakMemory(&run.StageUsage) })
 	return rows
+}
+
+// countTrainingWorkers may be less than the run's size, because the stages beside a short training run occupy workers.
+func countTrainingWorkers(run sizing.Run) string {
+	for _, s := range run.Stages {
+		if s.Name == "train" {
+			return strconv.Itoa(s.Workers)
+		}
+	}
+	return "-"
 }
 
 func timeOfStage(run sizing.Run, name string) string {

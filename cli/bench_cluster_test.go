@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -50,6 +51,9 @@ func TestBenchCluster_ReportsTimesOfItsJobsAndLeavesOnlyJobs(t *testing.T) {
 
 func expectStagesOfJob(t *testing.T, run sizing.Run, j wire.JobView) {
 	t.Helper()
+	if want := string(j.Result["weights_sha256"]); strconv.Quote(run.Weights) != want {
+		t.Errorf("%s: weights = %s, want %s as in the job", run.Size, run.Weights, want)
+	}
 	timed := j.Stages[1:]
 	if len(run.Stages) != len(timed) {
 		t.Fatalf("%s: stages = %+v, want %d", run.Size, run.Stages, len(timed))

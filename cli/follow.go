@@ -43,6 +43,11 @@ func (silent) End()              {}
 // follow shows a job's progress until the job ends. If the coordinator becomes unreachable, follow waits for it,
 // because training continues in the meantime.
 func (p *program) follow(ctx context.Context, api *client.Client, id string) (wire.JobView, error) {
+	return p.followNotingOutages(ctx, api, id, func() {})
+}
+
+// followNotingOutages is like follow, and calls onOutage whenever the cluster becomes unreachable.
+func (p *program) followNotingOutages(ctx context.Context, api *client.Client, id string, onOutage func()) (wire.JobView, error) {
 	d := p.display()
 	defer d.End()
 	var index uint64
@@ -64,6 +69,7 @@ func (p *program) follow(ctx context.Context, api *client.Client, id string) (wi
 			return j, err
 		case gone.IsZero():
 			gone = time.Now()
+			onOutage()
 			d.Report(oneLine(err.Error()) + "; waiting to reconnect while the training continues")
 		}
 		if !sleep.For(ctx, pauseAfter(j)) {

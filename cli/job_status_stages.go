@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	estimateLegend  = "~ marks an estimate: a task shared its process, used a GPU, or has not reported its usage"
+	estimateLegend  = "~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not reported its usage"
 	maxNamedWorkers = 3 // more workers are only counted
 )
 

@@ -2,6 +2,7 @@ package sizing
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -34,10 +35,11 @@ type Run struct {
 	wire.StageUsage
 	Stages       []Stage  `json:"stages"`
 	Dataset      string   `json:"dataset,omitempty"`
-	Weights      string   `json:"weights,omitempty"`
+	Weights      string   `json:"weights_sha256,omitempty"`
 	Disturbances []string `json:"disturbances,omitempty"`
 
 	limiting Stage
+	isErased bool // an erasure has removed the weights, and may have replaced Dataset
 }
 
 // Stage is the measurement of one stage.
@@ -58,6 +60,7 @@ type Recommendation struct {
 // describeRun returns the measurement of a job that has succeeded.
 func describeRun(j wire.JobView, size Size) Run {
 	run := Run{Job: j.ID, Size: size, MS: j.Ended - j.Submitted, limiting: findLimitingStage(j.Stages)}
+	_ = json.Unmarshal(j.Result["weights_sha256"], &run.Weights) //nolint:errcheck // the job that reads the data has no weights
 	for _, s := range j.Stages {
 		if s.Reused != "" {
 			continue
@@ -65,9 +68,7 @@ func describeRun(j wire.JobView, size Size) Run {
 		if s.Kind == stagekind.Shard {
 			run.Dataset = s.Resolved["dataset"]
 		}
-		if s.Kind == stagekind.Train {
-			run.Weights = s.Outputs["weights"]
-		}
+		run.isErased = run.isErased || s.Outputs["weights"] == wire.ErasedFile
 		stage := describeStage(s)
 		run.Stages = append(run.Stages, stage)
 		run.Usage = run.Plus(stage.Usage)
@@ -112,7 +113,7 @@ func compareWeights(runs []Run, isBF16 bool) (areEqual bool, note string) {
 	for k, run := range runs[1:] {
 		previous := runs[k]
 		switch {
-		case run.Weights == wire.ErasedFile || previous.Weights == wire.ErasedFile || run.Dataset != previous.Dataset:
+		case run.isErased || previous.isErased || run.Dataset != previous.Dataset:
 			note = "an erasure changed the data during the benchmark"
 		case run.Weights == previous.Weights:
 		case isBF16 && run.GPU:
@@ -139,5 +140,8 @@ func recommend(runs []Run) *Recommendation {
 	}
 	percent := 100 * chosen.limiting.MS / max(chosen.MS, 1)
 	text := fmt.Sprintf("%s; stage %s limits that run, with %d %% of its time.", advice, chosen.limiting.Name, percent)
+	if slices.ContainsFunc(runs, func(run Run) bool { return len(run.Disturbances) > 0 }) {
+		text += " Repeat the benchmark before you rely on this, because it was disturbed."
+	}
 	return &Recommendation{Size: chosen.Size, Stage: chosen.limiting.Name, Text: text}
 }

@@ -55,7 +55,7 @@ func TestCompareWeights_ExcusesOnlyErasureAndBF16(t *testing.T) {
 		"bf16 on CPUs":  {second: Run{Weights: "b"}, isBF16: true},
 		"bf16 on a GPU": {second: Run{Weights: "b", Size: onGPU}, isBF16: true, wantNote: true},
 		"other dataset": {second: Run{Weights: "b", Dataset: "cleaned"}, wantNote: true},
-		"erased":        {second: Run{Weights: wire.ErasedFile}, wantNote: true},
+		"erased":        {second: Run{Weights: "b", isErased: true}, wantNote: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			areEqual, note := compareWeights([]Run{{Weights: "a"}, c.second}, c.isBF16)

@@ -37,7 +37,7 @@ type Benchmark struct {
 	Sizes   []Size
 	Epochs  int // replaces train.epochs, unless it is 0
 	// Await blocks until a job has ended, and returns an error unless the job has succeeded. size is zero for the job that reads the data.
-	Await func(ctx context.Context, job string, size Size) error
+	Await func(ctx context.Context, job string, size Size) (hadOutage bool, err error)
 }
 
 // Run runs the benchmark. After an error, it stops the current job, and the report has the runs that have finished.
@@ -84,7 +84,8 @@ func (b Benchmark) measure(ctx context.Context, q wire.BenchmarkRequest, size Si
 	if err != nil {
 		return Run{}, err
 	}
-	if err := b.Await(ctx, id, size); err != nil {
+	hadOutage, err := b.Await(ctx, id, size)
+	if err != nil {
 		return Run{}, b.stop(ctx, id, err)
 	}
 	j, err := b.readFinished(ctx, id)
@@ -97,6 +98,9 @@ func (b Benchmark) measure(ctx context.Context, q wire.BenchmarkRequest, size Si
 	}
 	run := describeRun(j, size)
 	run.Disturbances = findDisturbances(j, size, others)
+	if hadOutage {
+		run.Disturbances = append(run.Disturbances, "the cluster was unreachable for a while")
+	}
 	return run, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"cohort/coordinator/client"
@@ -49,11 +50,11 @@ func TestRun_StopsJobAndKeepsEarlierRunsAfterInterruption(t *testing.T) {
 			defer interrupt()
 			c := &fakeCluster{stopErr: stopErr}
 			b := Benchmark{Cluster: c, Spec: parseSpec(t, ""), Sizes: []Size{{Workers: 1}, {Workers: 2}, {Workers: 4}}}
-			b.Await = func(ctx context.Context, _ string, size Size) error {
+			b.Await = func(ctx context.Context, _ string, size Size) (bool, error) {
 				if size.Workers == 2 {
 					interrupt()
 				}
-				return ctx.Err()
+				return false, ctx.Err()
 			}
 			r, err := b.Run(ctx)
 			if !errors.Is(err, context.Canceled) {
@@ -79,11 +80,13 @@ func TestRun_NamesDisturbances(t *testing.T) {
 		second     wire.Task
 		otherCores int
 		otherRan   [2]int64
+		hadOutage  bool
 		want       []string
 	}{
 		"job that ran earlier": {second: steady, otherCores: 1, otherRan: [2]int64{10, 100}},
 		"job that only waits":  {second: steady, otherRan: [2]int64{10, 0}},
 		"job that still runs":  {second: steady, otherCores: 1, otherRan: [2]int64{150, 0}, want: []string{"job other ran at the same time"}},
+		"outage":               {second: steady, hadOutage: true, want: []string{"the cluster was unreachable for a while"}},
 		"lost worker":          {second: wire.Task{Attempt: 1}, want: []string{"a task of stage train was interrupted"}},
 		"busy worker":          {want: []string{"the job got only 1 of 2 workers"}},
 	} {
@@ -92,13 +95,16 @@ func TestRun_NamesDisturbances(t *testing.T) {
 			other := wire.JobView{Job: wire.Job{ID: "other"}, Stages: []wire.StageView{{Stage: stage}}}
 			cluster := &fakeCluster{tasks: []wire.Task{{Attempt: 1, Node: "a"}, c.second}, other: other}
 			b := Benchmark{Cluster: cluster, Spec: parseSpec(t, ""), Sizes: []Size{{Workers: 2}}}
-			b.Await = func(context.Context, string, Size) error { return nil }
+			b.Await = func(context.Context, string, Size) (bool, error) { return c.hadOutage, nil }
 			r, err := b.Run(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got := r.Runs[0].Disturbances; !slices.Equal(got, c.want) {
 				t.Errorf("disturbances = %q, want %q", got, c.want)
+			}
+			if text := r.Recommendation.Text; strings.Contains(text, "Repeat") != (c.want != nil) {
+				t.Errorf("recommendation = %q, want advice to repeat only a disturbed benchmark", text)
 			}
 		})
 	}

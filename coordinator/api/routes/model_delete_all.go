@@ -3,6 +3,7 @@ package routes
 import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
+	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
 
@@ -17,7 +18,7 @@ func checkDeleteAll(v *state.View, model string) error {
 		}
 	}
 	for _, j := range v.ActiveJobs(nil) {
-		if _, ok := parseIfRegisters(j.Spec, model); ok {
+		if _, ok := parseIfRegisters(j.Spec, model); ok && j.Role != wire.Benchmark {
 			return service.Conflict(`job %s is training model %s: run "cohort job stop %[1]s" first`, j.ID, model)
 		}
 	}

@@ -240,11 +240,26 @@ func (f *finder) findUploads(s *wire.Stage) {
 		certain = certain && !f.incomplete[hash]
 	}
 	for name, hash := range inputsOf(s) {
-		if isUpload(s, name) && lake.ValidHash(hash) && (holds || s.Status != wire.Done || f.namesStudent(s)) {
+		if isUpload(s, name) && lake.ValidHash(hash) && (holds || f.isUnread(s, name) || f.namesStudent(s)) {
 			f.successors[hash] = ""
 			f.uploads[hash] = f.uploads[hash] || (holds && certain)
 		}
 	}
+}
+
+// isUnread reports whether nothing shows which students are in a stage's input. An interrupted benchmark must not cost its pipeline
+// the upload, so another job's complete read counts for it.
+func (f *finder) isUnread(s *wire.Stage, input string) bool {
+	if s.Status == wire.Done {
+		return false
+	}
+	if j, _ := f.view.Job(nil, s.Job); j.Role != wire.Benchmark {
+		return true
+	}
+	return !slices.ContainsFunc(f.view.Jobs(nil, 0), func(j *wire.Job) bool {
+		other, ok := f.view.Stage(nil, j.ID, s.Name)
+		return ok && other.Status == wire.Done && other.Inputs[input] == s.Inputs[input]
+	})
 }
 
 // collect fills in f.found from the results of the search.

@@ -68,6 +68,9 @@ func (s *scrape) collectJobs() {
 	counts := map[wire.Status]int{}
 	exported := 0
 	for k, j := range s.v.Jobs(nil, 0) { // newest first
+		if j.Role == wire.Benchmark {
+			continue
+		}
 		counts[j.Status]++
 		if k < maxJobs && exported < maxNames && s.collectTraining(j) {
 			exported++
