@@ -365,6 +365,16 @@ const (
 
 // Level 26.
 const (
+	// Revisions lets a newer record replace a whole answer, including its skills, in any later run.
+	Revisions = 26
+	// RecordedGaps stores what is readable after a gap that retention has caused, and fails later runs until the gap is accepted.
+	RecordedGaps = 26
+	// RenamedPipelines lets a new pipeline continue from the stored answers of the pipeline that feeds its model.
+	RenamedPipelines = 26
+	// UniformSources gives a column mapping the same meaning for every source, and reads the delete events of change topics.
+	UniformSources = 26
+	// PrecedingStages lets a custom stage run before the extraction or the registration.
+	PrecedingStages = 26
 	// DividedStages lets several workers extract, validate and shard a dataset together. An evaluation divides its passes over the
 	// dataset, and takes its logistic baseline from a stage that runs beside the training.
 	DividedStages = 26
