@@ -19,7 +19,7 @@ type Event struct {
 	FirstTry bool
 	Elapsed  int64 // response time in milliseconds; 0 if unknown
 	// Updated decides which record is kept when an answer is recorded several times. The highest value wins, and a tie
-	// goes to the record that was read last. It is not stored in datasets.
+	// goes to the record that was read last. It is stored only beside a dataset; see lake.Extraction.Written.
 	Updated int64
 	// Together identifies the student's submission that included the answer. It is empty if unknown. See Moment.
 	Together string

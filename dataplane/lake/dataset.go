@@ -128,6 +128,12 @@ func (w *partWriter) begin(found *Found) {
 // addSorted adds a student's events, which must be in canonical order.
 func (w *partWriter) addSorted(rows []arrivedEvent) {
 	ev := w.events
+	if ev.Revises {
+		rows = w.merger.keepNewestRevisions(rows, !ev.UnorderedSubmissions)
+	}
+	if ev.CountsAddedSkills {
+		w.merger.countAddedSkills(rows)
+	}
 	if len(ev.Groups) > 0 {
 		unifyGroups(rows, len(ev.Groups))
 	}
@@ -141,6 +147,9 @@ func (w *partWriter) addSorted(rows []arrivedEvent) {
 		if ev.Unplaced {
 			e.Order = 0
 			e.Rank = 0
+		}
+		if !ev.Revises && !ev.storesUpdated {
+			e.Updated = 0
 		}
 		w.file.add(e)
 	}

@@ -217,6 +217,7 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 	for k := range changed.Parts {
 		if holding[k] {
 			events := NewEvents()
+			events.storesUpdated = true
 			if err := e.eachRemaining(ctx, m, k, func(v dataplane.Event, _ bool) error { return events.Add(v) }); err != nil {
 				return "", err
 			}
@@ -234,6 +235,7 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool) (id string, err error) {
 	events := NewEvents()
 	events.Groups = m.Groups
+	events.storesUpdated = true
 	for k := range m.Parts {
 		if err := e.eachRemaining(ctx, m, k, func(v dataplane.Event, _ bool) error { return events.Add(v) }); err != nil {
 			return "", err
@@ -261,10 +263,14 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 	}
 	changed := *x
 	changed.Dataset, err = e.dataset(ctx, x.Dataset, true)
-	if edited && (changed.Dataset == x.Dataset || errors.Is(err, ErrNotFound)) {
+	if err == nil && x.Moved > 0 && x.Written != "" { // it may have a student whose answers have all moved to other students
+		changed.Written, err = e.dataset(ctx, x.Written, false)
+	}
+	isUnchanged := changed.Dataset == x.Dataset && changed.Written == x.Written
+	if edited && (isUnchanged || errors.Is(err, ErrNotFound)) {
 		return WriteExtraction(ctx, e.blobs, x)
 	}
-	if err != nil || changed.Dataset == x.Dataset {
+	if err != nil || isUnchanged {
 		return hash, err
 	}
 	if changed.Dataset == "" {

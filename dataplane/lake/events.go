@@ -23,6 +23,11 @@ type Events struct {
 	// FoldsCorrections is for the attempt log, in which Event.Order is the position of a record. WriteDataset then keeps
 	// only the last record of an answer, at its own time and with the Order of the first record.
 	FoldsCorrections bool
+	// Revises keeps only the newest revision of each answer with an ID, and makes WriteDataset store Event.Updated. The result is not
+	// the final dataset, because answers may also have moved between students; see Revise and Owners.
+	Revises bool
+	// CountsAddedSkills fills Found.AddedSkills.
+	CountsAddedSkills bool
 	// Unplaced makes WriteDataset omit Event.Order and Event.Rank, which releases below feature level 5 cannot read.
 	Unplaced bool
 	// UnorderedSubmissions makes WriteDataset ignore Event.Together when it orders tied answers, as it did below feature
@@ -43,6 +48,7 @@ type Events struct {
 	lastStudent               string         // masked ID of that student
 	files                     int            // number of BeginFile calls
 	hasElapsed                bool           // at least one event has a response time
+	storesUpdated             bool           // write Event.Updated even without Revises
 	join                      joinedColumns
 	n                         int // number of events
 }
@@ -71,6 +77,9 @@ type Found struct {
 	Repeated  int64           // number of duplicate records that were omitted; see Events.Once
 	Repeat    dataplane.Event // the first omitted duplicate
 	Corrected int64           // duplicate records whose correctness differed from the newest record so far
+
+	Revisions   RevisionCounts
+	AddedSkills AddedSkillCounts
 }
 
 // add adds the counts of the next part.
@@ -81,6 +90,8 @@ func (f *Found) add(o Found) {
 	}
 	f.Repeated += o.Repeated
 	f.Corrected += o.Corrected
+	f.Revisions.add(o.Revisions)
+	f.AddedSkills.add(o.AddedSkills)
 }
 
 // BeginFile marks the start of a file whose rows are in the order in which the students answered. Call it before adding

@@ -9,7 +9,7 @@ import (
 
 // eventsHeader has all of an Events except for its records.
 type eventsHeader struct {
-	Once, Uncorrected, FoldsCorrections, Unplaced, UnorderedSubmissions bool
+	Once, Uncorrected, FoldsCorrections, Unplaced, UnorderedSubmissions, Revises, CountsAddedSkills bool
 
 	Groups                  []string
 	Students, Items, Skills []string
@@ -22,6 +22,7 @@ func (e *Events) Send(w io.Writer) error {
 	h := eventsHeader{
 		Once: e.Once, Uncorrected: e.Uncorrected, FoldsCorrections: e.FoldsCorrections, Unplaced: e.Unplaced,
 		UnorderedSubmissions: e.UnorderedSubmissions, Groups: e.Groups, HasElapsed: e.hasElapsed,
+		Revises: e.Revises, CountsAddedSkills: e.CountsAddedSkills,
 		Students: e.students.All(), Items: e.items.All(), Skills: e.skills.All(),
 	}
 	for _, place := range e.places {
@@ -80,6 +81,8 @@ func (e *Events) setHeader(h eventsHeader) error {
 	e.FoldsCorrections = h.FoldsCorrections
 	e.Unplaced = h.Unplaced
 	e.UnorderedSubmissions = h.UnorderedSubmissions
+	e.Revises = h.Revises
+	e.CountsAddedSkills = h.CountsAddedSkills
 	e.Groups = h.Groups
 	e.hasElapsed = h.HasElapsed
 	numbersIn(&e.items, h.Items)

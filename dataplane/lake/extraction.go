@@ -46,8 +46,15 @@ type Extraction struct {
 	Skipped []SkippedFiles `json:"skipped,omitempty"`
 	// Written is the ID of a copy of Dataset in which names keep the source's spelling, such as 12.0 instead of 12 (see
 	// Events.JoinNumbers). It is empty if no name differs. The next extraction continues from this copy, because later
-	// events may show that 12 and 12.0 are different names.
+	// events may show that 12 and 12.0 are different names. With RevisedBy, the copy also has each answer's Event.Updated, and
+	// the answers that have moved to another student.
 	Written string `json:"written,omitempty"`
+	// RevisedBy is the column that orders the revisions of an answer; see Events.Revises. It is empty below feature level 26.
+	RevisedBy string `json:"revised_by,omitempty"`
+	// Moved is the number of answers that Dataset omits, because a newer record has given them to another student.
+	Moved int64 `json:"moved,omitempty"`
+	// AddedSkills is set for a lake or a topic without RevisedBy, from feature level 26.
+	AddedSkills *AddedSkills `json:"added_skills,omitempty"`
 	// SkillNames maps value.ID(skill) to the skill's display name.
 	SkillNames map[string]string `json:"skill_names,omitempty"`
 	// JoinsByIdentity is true if an exported file and the attempt log were joined by the identity of their answers. Below

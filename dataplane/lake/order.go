@@ -21,6 +21,9 @@ type arrivedEvent struct {
 	item, skill uint32 // the item's and the skill's numbers in Events
 }
 
+// isStored reports whether the event comes from the dataset that an increment continues.
+func (e *arrivedEvent) isStored() bool { return e.arrival < 0 }
+
 // sortEvents sorts a student's events, which must already be sorted by time, into canonical order. Events with the same
 // time are sorted by Order, ID and Rank, and remaining ties are broken pseudo-randomly. The order in which events were
 // added matters only through Rank (see rankAnswers). The result must not reveal which answers are correct, because a

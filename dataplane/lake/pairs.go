@@ -10,9 +10,11 @@ import (
 // in canonical order, with the outcomes that WriteDataset would give them, and are valid until visit returns. Only one
 // bucket of each collection is in memory at a time.
 func EachStudentOf(ctx context.Context, a, b *Events, visit func(inA, inB []dataplane.Event) error) error {
-	left := newStudentReader(a)
-	right := newStudentReader(b)
-	for n := range len(a.buckets) {
+	return pairReaders(ctx, newStudentReader(a), newStudentReader(b), visit)
+}
+
+func pairReaders(ctx context.Context, left, right *studentReader, visit func(inLeft, inRight []dataplane.Event) error) error {
+	for n := range len(left.events.buckets) {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
@@ -74,7 +76,11 @@ func (r *studentReader) take(student string) []dataplane.Event {
 	r.unread = r.unread[1:]
 	sortByTime(keys)
 	r.taken = r.taken[:0]
-	for _, row := range r.merger.merge(r.sorted(student, keys)) {
+	rows := r.sorted(student, keys)
+	if r.events.Revises {
+		rows = r.merger.keepNewestRevisions(rows, !r.events.UnorderedSubmissions)
+	}
+	for _, row := range r.merger.merge(rows) {
 		r.taken = append(r.taken, row.Event)
 	}
 	return r.taken

@@ -156,6 +156,7 @@ type recordMerger struct {
 	unchanged bool // do not correct outcomes; see Events.Uncorrected
 
 	sole    soleFilter
+	updates []int64 // the sorted values of Event.Updated; see keepNewestRevisions
 	kept    []arrivedEvent
 	places  map[Record]int // index in kept of each of the student's records
 	repeats [][2]int       // pairs of indices in kept: a first record and a duplicate of it; empty if once is set

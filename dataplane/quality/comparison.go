@@ -11,6 +11,7 @@ func (c *Check) testAnswers(repeated rewrites, dated bool) (found []finding) {
 	if dated || repeated.found > repeated.missing {
 		found = repeated.findings()
 	}
+	found = keepWorst(found, c.in.AddedSkills.finding())
 	b := c.baseline
 	b.finish(c.skills.texts, c.in.SharedItems)
 	for _, p := range periodsOf(c.increment.finish(b), dated) {

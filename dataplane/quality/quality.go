@@ -29,6 +29,7 @@ type Input struct {
 	// the baseline already has items under several skills.
 	SharedItems bool
 	HasBaseline bool // see PartInput
+	AddedSkills AddedSkills
 }
 
 // Counts has the row counts of an extraction.

@@ -31,7 +31,8 @@ type Columns struct {
 	// ID is a column that uniquely identifies an answer. It also orders answers whose timestamp and `order` are equal.
 	ID string `json:"id,omitempty" yaml:"id"`
 	// Updated is the column of a record's modification time or revision number. If an answer has several records, cohort
-	// uses the newest record. Without this key, cohort uses the record that it read last. The special value `$first` selects
+	// uses the newest record's outcome and, with `id`, its skills. For Kafka, `$timestamp` can be used. Without this key, the
+	// record that was read last gives the outcome, and the skills of all records are combined. The special value `$first` selects
 	// the first record, which suits logs with several attempts per step. With `id`, if the first attempt is dropped,
 	// such as a hint, the later attempts are dropped too.
 	Updated string `json:"updated,omitempty" yaml:"updated,omitempty"`

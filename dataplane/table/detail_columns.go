@@ -11,8 +11,10 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// detailFields returns the fields that a job can map to either a column or a constant.
-func detailFields() []schema.Field { return []schema.Field{schema.FieldFirstTry, schema.FieldOptions} }
+// detailFields returns the fields that a job can begin to map without losing its stored answers.
+func detailFields() []schema.Field {
+	return []schema.Field{schema.FieldFirstTry, schema.FieldOptions, schema.FieldUpdated}
+}
 
 // setDetails sets an event's FirstTry and Options from the logged attempt, the job's constants or the row.
 func (m *Mapper) setDetails(e *dataplane.Event, v *schema.Values) *schema.Fault {
@@ -49,7 +51,7 @@ func (m *Mapper) readDetail(v *schema.Values, f schema.Field) string {
 	return text
 }
 
-// EmptyDetails returns the fields among first_try and options whose column had no value in any row.
+// EmptyDetails returns the fields among first_try, options and updated whose column had no value in any row.
 func (m *Mapper) EmptyDetails() (empty []schema.Field) {
 	for _, f := range detailFields() {
 		if m.names[f] != "" && !m.hasDetail[f] {

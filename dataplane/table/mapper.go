@@ -37,7 +37,7 @@ type Mapper struct {
 	FirstSkillNames bool
 	// CompactDates means that numbers such as 20240331 are dates in rows that do not come from a file. See Reader.HasCompactDates.
 	CompactDates bool
-	// OptionalDetails lets a file lack the columns of first_try and options, which a lake's older files may predate.
+	// OptionalDetails lets a file lack the columns of first_try, options and updated, which a lake's older files may predate.
 	OptionalDetails bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields
@@ -225,6 +225,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	if !ok {
 		return e, "", m.fault(schema.FieldOrder, "the value is no whole number")
 	}
+	m.hasDetail[schema.FieldUpdated] = m.hasDetail[schema.FieldUpdated] || v[schema.FieldUpdated] != ""
 	e.Updated, ok = m.parseUpdated(v[schema.FieldUpdated])
 	if !ok {
 		return e, "", m.fault(schema.FieldUpdated, "the value is neither a whole number nor a time such as 2006-01-02 15:04:05")
