@@ -20,6 +20,8 @@ type datasetResult struct {
 	Right    float64        `json:"right"`
 	LeftOut  []wire.LeftOut `json:"left_out"`
 	Warnings []string       `json:"warnings"`
+
+	Corrected int `json:"corrected,omitempty"`
 }
 
 // printDataset prints what a job read and which rows it left out, with an example location for each reason. It prints
@@ -35,8 +37,11 @@ func (p *program) printDataset(j wire.JobView) error {
 	}
 	if j.Kind == "import" {
 		p.printImported(d)
-	} else if len(d.LeftOut)+len(d.Warnings) > 0 {
+	} else if len(d.LeftOut)+len(d.Warnings)+d.Corrected > 0 {
 		p.printf("\n")
+	}
+	if d.Corrected > 0 {
+		p.printf("newer records have corrected %s\n", plural(d.Corrected, "answer"))
 	}
 	p.printLeftOut(d.LeftOut, d.Warnings)
 	return nil

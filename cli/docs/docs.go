@@ -27,7 +27,7 @@ func contents() (parts []string, topics [][]string) {
 			"data", "columns", "datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
 			"operations", "retention", "capacity", "memory", "backup", "upgrades", "older-upgrades", "early-upgrades",
-			"monitoring", "erasure", "bad-export", "troubleshooting",
+			"monitoring", "erasure", "bad-export", "corrections", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
 		{"histories", "stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security", "compatibility"},

@@ -282,8 +282,8 @@ type Assignment struct {
 	Round *Round `json:"round,omitempty"`
 	At    int64  `json:"at_ms"`          // the time for which the job's run was scheduled
 	Last  string `json:"last,omitempty"` // the extraction plan (see PutPlan) of the latest successful stage with the same Stage.Line
-	// Previous is the extraction that the pipeline last validated. It is set only for an extract stage, which uses it
-	// to detect a change in how the source is parsed.
+	// Previous is the extraction that the pipeline last validated. It is set only for the extract and validate stages, which
+	// compare their data with it.
 	Previous string `json:"previous,omitempty"`
 	// Stored is set only for an extract stage that reads a source, from feature level 24.
 	Stored *StoredExtraction `json:"stored,omitempty"`

@@ -113,6 +113,7 @@ func (x *extractor) locateFirst(
 		Placed: func(read *dataplane.Event, at func() string) error {
 			e := x.events.Joined(*read)
 			e.Groups = ""
+			e.Updated = 0
 			groups, ok := wanted[e]
 			if !ok {
 				return nil

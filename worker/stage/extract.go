@@ -50,6 +50,7 @@ type extractor struct {
 	leader       *team.Leader
 	update       *datasetUpdate         // nil unless the extraction is an increment; x.events then has only the new events
 	earlierSites dataplane.StudentSites // of the extraction that this extraction continues
+	earlierAdded *lake.AddedSkills      // of the same extraction
 	// The following fields are set only when reproducing an earlier ("recorded") extraction.
 	recordedDataset string   // ID of the recorded extraction's dataset
 	recordedRejects []string // hashes of the recorded extraction's rejects
@@ -72,7 +73,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 		made: lake.Extraction{FirstTry: s.Columns.FirstTry.Value, Options: uint8(s.Columns.Options.Value)},
 	}
 	x.events.SpillTo(env.TempDir)
-	defer x.events.Close()
+	defer func() { x.events.Close() }() // reviseRecords replaces the collection
 	x.events.Unplaced = x.ignoresFileOrder
 	x.events.Groups = s.Columns.Groups
 	if err := x.prepareMask(ctx, a.Level); err != nil {
@@ -86,6 +87,10 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 	x.events.Uncorrected = x.isUncorrected()
 	x.events.UnorderedSubmissions = x.rules.Before(featurelevel.OrderedSubmissions)
 	x.events.FoldsCorrections = x.made.FoldsCorrections
+	if err := x.chooseRevisions(ctx, s); err != nil {
+		return r, err
+	}
+	x.events.CountsAddedSkills = x.countsAddedSkills()
 	bounds, err := boundsOf(s.Source)
 	if err != nil {
 		return r, err
@@ -118,6 +123,9 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 		return x.fallBackToStored(ctx, err)
 	}
 	if err := x.updateStored(ctx); err != nil {
+		return r, err
+	}
+	if err := x.reviseRecords(ctx); err != nil {
 		return r, err
 	}
 	if a.Stage.Skippable && x.isEmpty() {
@@ -277,6 +285,9 @@ func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *l
 	x.made.Rejected = b.Rejected
 	x.made.Dropped = b.Dropped
 	x.made.Rejects = b.Rejects
+	if b.RevisedBy == x.made.RevisedBy {
+		x.made.Moved = b.Moved
+	}
 	x.update, err = x.newDatasetUpdate(ctx, b)
 	return err
 }
@@ -296,6 +307,7 @@ func (x *extractor) inherit(ctx context.Context, hash string) (*lake.Extraction,
 	}
 	x.made.SkillNames = b.SkillNames
 	x.made.Sites = b.Sites
+	x.earlierAdded = b.AddedSkills
 	x.earlierSites = *cmp.Or(b.StudentSites, &dataplane.StudentSites{Incomplete: true})
 	return b, nil
 }
@@ -317,6 +329,13 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	m, id := written.manifest, written.id
 	if err := x.checkSkillLists(x.name(), m.Skills); err != nil {
 		return err
+	}
+	if err := x.checkLostSkills(ctx, m); err != nil {
+		return err
+	}
+	x.warnings = append(x.warnings, x.revised.warnings()...)
+	if x.countsAddedSkills() {
+		x.made.AddedSkills = sumAddedSkills(x.earlierAdded, written.found.AddedSkills, read.Kept, x.isIncrement)
 	}
 	retries, err := x.warnOfRetries(ctx, written.students, x.source.Kind == settings.Attempts)
 	if err != nil {
@@ -354,7 +373,8 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	r.Result, err = encodeResult("dataset", extractResult{
 		importResult: importResult{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: surveyed.Forms(),
-			LeftOut: append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
+			Corrected: x.revised.changed(),
+			LeftOut:   append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
 			Warnings: slices.Concat(
 				x.checkPlausibility(surveyed, written), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap(), x.warnings,
 			),
@@ -383,7 +403,7 @@ func (x *extractor) writeDataset(ctx context.Context) (d writtenDataset, err err
 	}
 	written := x.events
 	x.events = written.JoinNumbers()
-	if x.events != written && x.source.Kind != "" {
+	if x.events != written && x.source.Kind != "" && x.made.Written == "" {
 		if _, x.made.Written, err = lake.WriteDataset(ctx, x.env.Blobs, written, x.mask.Fingerprint()); err != nil {
 			return d, err
 		}

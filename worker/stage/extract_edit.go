@@ -59,6 +59,9 @@ func (e *sourceEdit) run(ctx context.Context) (r wire.TaskResult, err error) {
 		if err := e.chooseBase(ctx); err != nil {
 			return r, err
 		}
+		if err := e.rereadForOtherRevisions(ctx); err != nil {
+			return r, err
+		}
 		if a, err = e.assignmentWithBase(ctx); err != nil {
 			return r, err
 		}
@@ -84,7 +87,7 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 	if e.a.Stage.Fresh { // a retry from this stage
 		e.mode = readAgain
 	}
-	if e.base == e.a.Stored.Hash || !e.old.Source.KeepsExpiredAnswers() || !hasSameMapping(e.old, e.current) {
+	if e.base == e.a.Stored.Hash || !e.old.Source.KeepsExpiredAnswers() || !hasSameMapping(e.old, e.current, e.a.Level) {
 		return nil
 	}
 	canFilter := canFilterStored(e.old, e.current)
@@ -112,6 +115,22 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 		e.mode = readAgain
 	}
 	e.base = e.a.Stored.Hash
+	return nil
+}
+
+// rereadForOtherRevisions makes the run read the whole source if its base has ordered an answer's records by another rule.
+func (e *sourceEdit) rereadForOtherRevisions(ctx context.Context) error {
+	if e.base == "" || e.mode != readNew {
+		return nil
+	}
+	base, err := lake.ReadExtraction(ctx, e.env.Blobs, e.base)
+	if err != nil {
+		return err
+	}
+	mayBeRevised := base.Rules >= extractVersionAt(featurelevel.LocalTimes) // see importer.isUncorrected
+	if mayBeRevised && base.RevisedBy != revisionColumn(e.current, e.a.Level) {
+		e.mode = readAgain
+	}
 	return nil
 }
 

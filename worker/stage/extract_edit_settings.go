@@ -5,12 +5,17 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/settings"
 )
 
 // hasSameMapping reports whether two settings convert a row to the same events, provided that their mask keys are equal.
-// It ignores first_try and options, which do not affect which answer a row is.
-func hasSameMapping(old, current wire.ExtractSettings) bool {
+// It ignores first_try, options and a column of revisions, which do not affect which answer a row is.
+func hasSameMapping(old, current wire.ExtractSettings, level int) bool {
+	usesFirstRecord := old.Columns.Updated == settings.FirstRecord || current.Columns.Updated == settings.FirstRecord
+	if level >= featurelevel.Revisions && !usesFirstRecord {
+		old.Columns.Updated = current.Columns.Updated
+	}
 	for _, topic := range old.Source.Kafka.Topics {
 		if old.Source.Kafka.Columns[topic] != current.Source.Kafka.Columns[topic] {
 			return false
@@ -28,9 +33,9 @@ func mappingOf(s wire.ImportSettings) wire.ImportSettings {
 	return s
 }
 
-// hasSameDetails reports whether two mappings agree on first_try and options.
+// hasSameDetails reports whether two mappings agree on first_try, options and updated.
 func hasSameDetails(old, current settings.Columns) bool {
-	return old.FirstTry == current.FirstTry && old.Options == current.Options
+	return old.FirstTry == current.FirstTry && old.Options == current.Options && old.Updated == current.Updated
 }
 
 // hasDetailColumn reports whether first_try or options is read from a column.

@@ -53,6 +53,12 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 	if err := x.readExport(ctx); err != nil {
 		return err
 	}
+	if x.made.RevisedBy != "" {
+		if exported, err = x.applyRevisions(ctx, exported); err != nil {
+			return err
+		}
+		defer exported.Close()
+	}
 	if j.isNumbered {
 		x.made.LastNumber = new(j.lastTime)
 	}

@@ -21,6 +21,7 @@ func (x *extractor) retainMissing(ctx context.Context, src source.Source, plan *
 	}
 	current := x.newScratchEvents()
 	defer current.Close()
+	current.Revises = x.events.Revises && plan.KeepsMissing // otherwise no record has expired
 	if err := x.readUnfiltered(ctx, src, plan, current); err != nil {
 		return err
 	}
@@ -80,7 +81,11 @@ func (x *extractor) retainAnswers(ctx context.Context, stored, current *lake.Eve
 		return 0, err
 	}
 	err = lake.EachStudentOf(ctx, stored, current, func(before, now []dataplane.Event) error {
-		retained := slices.DeleteFunc(unmatchedAnswers(before, now), func(answer []dataplane.Event) bool {
+		retained := unmatchedAnswers(before, now)
+		if current.Revises {
+			retained = append(retained, expiredRevisions(before, now)...)
+		}
+		retained = slices.DeleteFunc(retained, func(answer []dataplane.Event) bool {
 			return isReassigned[rowKeyOf(answer)] || !x.read.SelectsStored(answer)
 		})
 		if len(retained) > 0 && len(now) == 0 {

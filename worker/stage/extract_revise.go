@@ -23,6 +23,9 @@ type storedRules struct {
 	// NotesSkills is true if skills have display names, so that storedNotes.Newest is needed.
 	NotesSkills bool
 	SkillColumn string
+	// AsOldest is true if the events' revisions are unknown, or come from another column.
+	AsOldest bool
+	Moves    lake.Moves
 }
 
 // storedNotes is what a storedReviser has found.
@@ -35,6 +38,7 @@ func (x *extractor) rulesForStored(from *lake.Extraction) storedRules {
 	rules := storedRules{
 		Missing: x.s.Columns.Missing, NotesSkills: len(x.made.SkillNames) > 0,
 		SkillColumn: cmp.Or(x.history, x.read).Columns()[schema.FieldSkill],
+		AsOldest:    from.RevisedBy != x.made.RevisedBy,
 	}
 	if from.FirstTry != x.made.FirstTry {
 		rules.FirstTry = new(x.made.FirstTry)
@@ -59,6 +63,7 @@ func (r *storedReviser) revise(events []dataplane.Event) []dataplane.Event {
 	if r.erased != nil && r.erased.FindMasked(r.mask, events[0].Student) != "" {
 		return nil
 	}
+	events = r.rules.Moves.Remove(events)
 	kept := 0
 	for k := range events {
 		if table.IsMissing(r.rules.Missing, events[k].Skill) {
@@ -85,6 +90,9 @@ func (r *storedReviser) reviseEvent(e *dataplane.Event) {
 	}
 	if r.rules.Options != nil {
 		e.Options = *r.rules.Options
+	}
+	if r.rules.AsOldest {
+		e.Updated = lake.OldestRevision
 	}
 	if r.rules.NotesSkills {
 		r.notes.noteAnswer(e)

@@ -159,7 +159,7 @@ func (u *datasetUpdate) writeDataset(ctx context.Context, layout lake.Layout) (m
 func (x *extractor) writeUpdated(ctx context.Context) (d writtenDataset, err error) {
 	u := x.update
 	layout := u.merged.Layout
-	if unjoined := (lake.Layout{HasElapsed: layout.HasElapsed}); layout != unjoined {
+	if unjoined := (lake.Layout{HasElapsed: layout.HasElapsed}); layout != unjoined && x.made.Written == "" {
 		if _, x.made.Written, err = u.writeDataset(ctx, unjoined); err != nil {
 			return d, err
 		}

@@ -34,6 +34,8 @@ type importResult struct {
 	// Answers can be less than Events, because an answer has an event for each of its skills.
 	Answers int64   `json:"answers,omitempty"`
 	Right   float64 `json:"right,omitempty"` // fraction of the answers that are correct
+	// Corrected counts the answers whose skills, outcome or student a newer record has changed in this run.
+	Corrected int64 `json:"corrected,omitempty"`
 
 	LeftOut  []wire.LeftOut `json:"left_out,omitempty"` // the files, rows and events that were omitted from the dataset
 	Warnings []string       `json:"warnings,omitempty"`
@@ -56,6 +58,8 @@ type importer struct {
 	firstSkillNames bool // see table.Mapper.FirstSkillNames
 	optionalDetails bool // see table.Mapper.OptionalDetails
 	isIncrement     bool // true if only the new rows of a source are read
+
+	revised revisionFindings
 
 	times            *quality.TimeCheck // detects implausible event times; see readEvents
 	implausibleTimes []wire.LeftOut     // counts of the events that were dropped for implausible times
@@ -102,6 +106,15 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 		return r, err
 	}
 	defer events.Close()
+	if hasRevisions(s.Columns, a.Level) {
+		if events, err = i.applyRevisions(ctx, events); err != nil {
+			return r, err
+		}
+		defer events.Close()
+	}
+	if err := refuseLostSkills(i.revised.Narrowed, i.revised.events, "remove the older rows from the file"); err != nil {
+		return r, err
+	}
 	stats := read.Stats
 	env.Progress(wire.Progress{Message: "writing the dataset", Done: stats.Rows, Total: stats.Rows})
 	events = events.JoinNumbers()
@@ -117,12 +130,13 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	if err != nil {
 		return r, err
 	}
+	repeats = append(repeats, i.revised.leftOut()...)
 	written := describeWritten(events, m, id)
 	retries, err := i.warnOfRetries(ctx, written.students, false)
 	if err != nil {
 		return r, err
 	}
-	warnings := append(datasetWarnings(found), retries...)
+	warnings := slices.Concat(datasetWarnings(found), retries, i.revised.warnings())
 	if w := i.times.Warning(); w != "" {
 		warnings = append(warnings, w)
 	}
@@ -140,7 +154,8 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	r.Result, err = encodeResult("dataset", importResult{
 		ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: stats.Rows, Dropped: stats.Dropped,
 		ReadAs: read.Forms(), From: formatTimestamp(i.from), To: formatTimestamp(i.to), Answers: found.Answers, Right: float64(found.Right) / float64(found.Answers),
-		LeftOut: slices.Concat(omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.implausibleTimes, repeats), Warnings: warnings,
+		Corrected: i.revised.changed(),
+		LeftOut:   slices.Concat(omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.implausibleTimes, repeats), Warnings: warnings,
 	})
 	env.Logger.Info("imported", "file", s.File, "rows", stats.Rows, "events", m.Events, "students", m.Students,
 		"skills", len(m.Skills), "dataset", id)

@@ -173,6 +173,9 @@ func (v *validation) checkInput(ctx context.Context) (in quality.Input, err erro
 	for _, d := range e.Dropped {
 		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
 	}
+	if in.AddedSkills, err = v.findAddedSkills(ctx); err != nil {
+		return in, err
+	}
 	if in.Reference, err = v.readReference(ctx); err != nil {
 		return in, fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
 	}

@@ -144,10 +144,10 @@ func (t *tx) latestResult(line string) *wire.LatestResult {
 	return firstRecord[wire.LatestResult](t.Txn, tableLatestResults, "id", line)
 }
 
-// previousExtraction returns the hash of the extraction that was last validated in an extract stage's pipeline, or "".
+// previousExtraction returns the hash of the extraction that was last validated in a stage's pipeline, or "".
 // It looks in the validate stage's series, because an extract stage that reads a file has no series.
 func (v *View) previousExtraction(s *wire.Stage) string {
-	if s.Kind != stagekind.Extract || v.Level() < featurelevel.CheckedExports {
+	if (s.Kind != stagekind.Extract && s.Kind != stagekind.Validate) || v.Level() < featurelevel.CheckedExports {
 		return ""
 	}
 	t := &tx{Txn: v.txn}
