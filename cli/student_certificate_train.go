@@ -76,6 +76,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	}
 	spec = spec.WithEarlierRules() // a setting that the job file omits did not exist at training time, so use the old behaviour instead of the current default
 	spec.Data.Events = data
+	spec.Fresh = true // accepts corrections that remove skills, as the certified run has done
 	if err := checkGPUAvailable(spec.Train); err != nil {
 		return t, err
 	}

@@ -207,7 +207,7 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 	renamed := join && (joinChanges(slices.Collect(maps.Keys(left.items))) || joinChanges(skills))
 	e.renamed[id] = e.renamed[id] || renamed
 	if (hadElapsed && !left.elapsed) || renamed {
-		return e.rewriteAll(ctx, m, join)
+		return e.rewriteAll(ctx, m, join, Moves{})
 	}
 	changed := *m
 	changed.Parts = slices.Clone(m.Parts)
@@ -231,13 +231,19 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 	return writeJSON(ctx, e.blobs, &changed)
 }
 
-// rewriteAll rewrites all parts of a dataset without the erased students.
-func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool) (id string, err error) {
+// rewriteAll rewrites all parts of a dataset without the erased students, and without the moved answers.
+func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool, moves Moves) (id string, err error) {
 	events := NewEvents()
 	events.Groups = m.Groups
 	events.storesUpdated = true
+	keep := func(v dataplane.Event, _ bool) error {
+		if moves.has(v) {
+			return nil
+		}
+		return events.Add(v)
+	}
 	for k := range m.Parts {
-		if err := e.eachRemaining(ctx, m, k, func(v dataplane.Event, _ bool) error { return events.Add(v) }); err != nil {
+		if err := e.eachRemaining(ctx, m, k, keep); err != nil {
 			return "", err
 		}
 	}
@@ -284,7 +290,32 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 	if written != changed.Dataset {
 		changed.Written = written
 	}
+	if err := e.dropMovesToErased(ctx, x, &changed); err != nil {
+		return "", err
+	}
 	return WriteExtraction(ctx, e.blobs, &changed)
+}
+
+// dropMovesToErased removes the older revisions of the answers that had moved to an erased student. The next extraction would otherwise
+// return these answers to their former students.
+func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) error {
+	if x.Moved == 0 || x.Written == "" || e.IsIncomplete(x.Written) {
+		return nil
+	}
+	records, err := ReadManifest(ctx, e.blobs, x.Written)
+	if err != nil {
+		return err
+	}
+	owners := NewOwners("")
+	defer owners.Close()
+	owners.selects = func(owner string) bool { return e.forgotten.FindMasked(records.Mask, owner) != "" }
+	moves, err := owners.FindStoredMoves(ctx, e.blobs, records)
+	if err != nil || moves.Answers == 0 {
+		return err
+	}
+	changed.Moved -= moves.Answers
+	changed.Written, err = e.rewriteAll(ctx, records, false, moves)
+	return err
 }
 
 // Folds stores a copy of a fold table without the erased students, and returns its hash.

@@ -53,6 +53,8 @@ type Extraction struct {
 	RevisedBy string `json:"revised_by,omitempty"`
 	// Moved is the number of answers that Dataset omits, because a newer record has given them to another student.
 	Moved int64 `json:"moved,omitempty"`
+	// Narrowed sums RevisionCounts.Narrowed over this extraction and those that it continues.
+	Narrowed int64 `json:"narrowed,omitempty"`
 	// AddedSkills is set for a lake or a topic without RevisedBy, from feature level 26.
 	AddedSkills *AddedSkills `json:"added_skills,omitempty"`
 	// SkillNames maps value.ID(skill) to the skill's display name.

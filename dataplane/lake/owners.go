@@ -2,6 +2,7 @@ package lake
 
 import (
 	"cmp"
+	"context"
 	"encoding/binary"
 	"hash/maphash"
 	"slices"
@@ -25,11 +26,12 @@ func (m Moves) Remove(events []dataplane.Event) []dataplane.Event {
 	if len(events) == 0 || m.From[events[0].Student] == nil {
 		return events
 	}
-	lost := m.From[events[0].Student]
-	return slices.DeleteFunc(events, func(e dataplane.Event) bool {
-		_, isLost := slices.BinarySearch(lost, e.ID)
-		return isLost
-	})
+	return slices.DeleteFunc(events, m.has)
+}
+
+func (m Moves) has(e dataplane.Event) bool {
+	_, isLost := slices.BinarySearch(m.From[e.Student], e.ID)
+	return isLost
 }
 
 // ownerBuckets is the number of groups of IDs, of which only one is in memory at a time.
@@ -41,6 +43,7 @@ type Owners struct {
 	seed     maphash.Seed // selects buckets, which do not affect the result
 	buckets  [ownerBuckets]recordLog
 	students []string
+	selects  func(owner string) bool // limits the moves to those with such a new owner, unless it is nil
 
 	moves      Moves
 	isReused   bool            // different answers of different students have one ID
@@ -107,6 +110,16 @@ func (o *Owners) FindMoves() (Moves, error) {
 	return o.moves, nil
 }
 
+// FindStoredMoves adds all students of a dataset with revisions, and returns the result of FindMoves.
+func (o *Owners) FindStoredMoves(ctx context.Context, b Blobs, records *Manifest) (Moves, error) {
+	for k := range records.Parts {
+		if err := records.ReadPartStudents(ctx, b, k, o.AddStudent); err != nil {
+			return Moves{}, err
+		}
+	}
+	return o.FindMoves()
+}
+
 func decodeClaims(records []byte) (claims []claim) {
 	text := string(records)
 	slice := func(from, to int) string { return text[from:to] }
@@ -146,6 +159,9 @@ func (o *Owners) settleID(claims []claim) {
 	}
 	if slices.ContainsFunc(claims, func(c claim) bool { return c.item != newest.item || c.time != newest.time }) {
 		o.isReused = true
+		return
+	}
+	if o.selects != nil && !o.selects(o.students[newest.student]) {
 		return
 	}
 	for _, c := range claims {

@@ -12,6 +12,8 @@ type Revised struct {
 	Events *Events
 	Counts RevisionCounts
 	Moves  Moves
+	// Vacated counts the students whose answers have all moved to other students.
+	Vacated int64
 }
 
 // Revise applies the revisions in a collection that has Revises set. The result is an ordinary collection, whose dataset has no trace of
@@ -28,7 +30,11 @@ func (e *Events) Revise(ctx context.Context, dir string) (r Revised, err error) 
 	r.Events = e.NewWithoutRevisions()
 	r.Events.SpillTo(dir)
 	r.Counts, err = e.eachRevised(ctx, func(events []dataplane.Event) error {
-		for _, event := range r.Moves.Remove(events) {
+		events = r.Moves.Remove(events)
+		if len(events) == 0 {
+			r.Vacated++
+		}
+		for _, event := range events {
 			if err := r.Events.Add(event); err != nil {
 				return err
 			}

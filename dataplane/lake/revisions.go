@@ -129,15 +129,22 @@ func (m *recordMerger) countChange(newest, older []arrivedEvent) {
 	if before[0].Updated <= 0 {
 		return // an unknown revision may combine the skills of several revisions
 	}
+	first, _ := slices.BinarySearch(m.updates, before[0].Updated)
+	next := first + len(newest) + len(older) - len(rest) // where another answer's record would be
+	isImmediate := next < len(m.updates) && m.updates[next] > newest[0].Updated
+	if isImmediate {
+		m.Revisions.Immediate++
+	}
+	if isImmediate && areSecondsApart(before[0].Updated, newest[0].Updated) {
+		oldSkills = append(oldSkills, skills...) // the records are probably the rows of one revision
+	}
 	if HasFewerSkills(skills, oldSkills) {
 		m.Revisions.Narrowed++
 	}
-	first, _ := slices.BinarySearch(m.updates, before[0].Updated)
-	next := first + len(newest) + len(older) - len(rest) // where another answer's record would be
-	if next < len(m.updates) && m.updates[next] > newest[0].Updated {
-		m.Revisions.Immediate++
-	}
 }
+
+// areSecondsApart reports whether two revisions are Unix times, in any unit, that differ by at most about three seconds.
+func areSecondsApart(earlier, later int64) bool { return later-earlier <= later/500_000_000 }
 
 // skillsOf returns the distinct skills of records that are sorted by skill.
 func skillsOf(records []arrivedEvent) (skills []string) {

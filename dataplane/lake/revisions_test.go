@@ -67,6 +67,10 @@ func TestRevise_KeepsNewestRevisionOfEachAnswer(t *testing.T) {
 		"other student":    {records: "a 1 q s 5 1, b 1 q s 5 2" + others, want: "b 1 q s 5 0" + others},
 		"and another time": {records: "a 1 q s 5 1, b 1 q s 6 2" + others, want: "a 1 q s 5 0, b 1 q s 6 0" + others},
 		"attempt numbers":  {records: "a 1 q s 5 1, b 1 q s 5 2, b 2 r s 5 3", want: "a 1 q s 5 0, b 1 q s 5 0, b 2 r s 5 0"},
+		"one row per skill": {
+			records: "a 1 q s 5 1767225600, a 1 q t 5 1767225601, a 2 q s 6 1767225700", want: "a 1 q t 5 0, a 2 q s 6 0", narrowed: 1,
+		},
+		"prompt correction": {records: "a 1 q s 5 1767225600, a 1 q t 5 1767225660, a 2 q s 6 1767225700", want: "a 1 q t 5 0, a 2 q s 6 0"},
 		"reused ID": {
 			records: "a 1 q s 5 1, b 1 q s 5 2, c 2 q s 5 1, d 2 r s 5 1" + others,
 			want:    "a 1 q s 5 0, b 1 q s 5 0, c 2 q s 5 0, d 2 r s 5 0" + others,
@@ -89,27 +93,30 @@ func TestRevise_KeepsNewestRevisionOfEachAnswer(t *testing.T) {
 	}
 }
 
-func TestEraser_RemovesStudentWhoIsOnlyInTheRevisions(t *testing.T) {
+func TestEraser_CoversBothStudentsOfMovedAnswer(t *testing.T) {
+	const others = "y 8 q s 1 1, z 9 q s 1 1"
 	b := lake.NewMemory()
 	students := studentsInParts(2, 1)
-	erased, owner := students[0], students[1]
-	kept := owner + " 1 q s 5 2"
-	records := parseRecords(t, erased+" 1 q s 5 1, "+kept)
+	former, owner := students[0], students[1]
+	current := owner + " 1 q s 5 2, " + others
+	records := parseRecords(t, former+" 1 q s 5 1, "+current)
 	records.Revises = true
-	x := &lake.Extraction{Dataset: storeRecords(t, b, parseRecords(t, kept)), Written: storeRecords(t, b, records), RevisedBy: "at", Moved: 1}
+	x := &lake.Extraction{Dataset: storeRecords(t, b, parseRecords(t, current)), Written: storeRecords(t, b, records), Moved: 1}
 	hash, err := lake.WriteExtraction(t.Context(), b, x)
 	if err != nil {
 		t.Fatal(err)
 	}
-	successor, err := lake.NewEraser(b, forgetting(erased)).Extraction(t.Context(), hash)
-	if err != nil {
-		t.Fatal(err)
+	for erased, want := range map[string]string{former: current, owner: others} {
+		successor, err := lake.NewEraser(b, forgetting(erased)).Extraction(t.Context(), hash)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cleaned, err := lake.ReadExtraction(t.Context(), b, successor)
+		if err != nil {
+			t.Fatal(err)
+		}
+		expectRecords(t, b, cleaned.Written, want)
 	}
-	cleaned, err := lake.ReadExtraction(t.Context(), b, successor)
-	if err != nil {
-		t.Fatal(err)
-	}
-	expectRecords(t, b, cleaned.Written, kept)
 }
 
 func TestUpdatePart_CountsSkillsOfLaterRecords(t *testing.T) {

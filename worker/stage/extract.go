@@ -287,6 +287,7 @@ func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *l
 	x.made.Rejects = b.Rejects
 	if b.RevisedBy == x.made.RevisedBy {
 		x.made.Moved = b.Moved
+		x.made.Narrowed = b.Narrowed
 	}
 	x.update, err = x.newDatasetUpdate(ctx, b)
 	return err

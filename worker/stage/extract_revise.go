@@ -131,6 +131,11 @@ func (x *extractor) readStored(ctx context.Context, from *lake.Extraction, add f
 		return err
 	}
 	r := &storedReviser{rules: x.rulesForStored(from), mask: m.Mask, erased: x.mask.Forgotten}
+	if r.rules.AsOldest && from.Moved > 0 { // without their revisions, both students would keep these answers
+		if r.rules.Moves, err = x.findMoves(ctx, m); err != nil {
+			return err
+		}
+	}
 	err = storedStudents(x.env.Blobs, m)(ctx, func(events []dataplane.Event) error {
 		for _, e := range r.revise(events) {
 			if err := add(e); err != nil {

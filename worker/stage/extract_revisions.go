@@ -3,10 +3,12 @@ package stage
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 	"cohort/worker/loss"
 )
@@ -61,6 +63,9 @@ func (x *extractor) reviseRecords(ctx context.Context) error {
 
 // reviseIncrement completes the stored records, and replaces x.update with the update that derives the dataset from them.
 func (x *extractor) reviseIncrement(ctx context.Context) error {
+	if x.optionalDetails && x.read.Stats.Kept > 0 && slices.Contains(x.read.EmptyDetails(), schema.FieldUpdated) {
+		return inputf("data.columns.updated: column %q has no value in the new files, so their corrections would be ignored", x.made.RevisedBy)
+	}
 	u := x.update
 	records, id, err := u.writeDataset(ctx, lake.Layout{HasElapsed: u.merged.Layout.HasElapsed})
 	if err != nil {
@@ -86,10 +91,7 @@ func (x *extractor) findMoves(ctx context.Context, records *lake.Manifest) (lake
 	x.env.Progress(wire.Progress{Message: "looking for answers that have moved to another student"})
 	owners := lake.NewOwners(x.env.TempDir)
 	defer owners.Close()
-	if err := storedStudents(x.env.Blobs, records)(ctx, owners.AddStudent); err != nil {
-		return lake.Moves{}, err
-	}
-	return owners.FindMoves()
+	return owners.FindStoredMoves(ctx, x.env.Blobs, records)
 }
 
 // checkLostSkills returns an error if the revisions take skills from many answers, and the user has not accepted that.
@@ -100,29 +102,43 @@ func (x *extractor) checkLostSkills(ctx context.Context, made *lake.Manifest) er
 		consent = "run the job with --set fresh=true"
 		isAccepted = x.a.Stage.Fresh
 	}
-	if x.made.RevisedBy == "" || isAccepted || x.in["recorded"] != "" {
+	x.made.Narrowed += x.revised.Narrowed
+	if x.made.RevisedBy == "" || x.in["recorded"] != "" {
 		return nil
 	}
-	if err := refuseLostSkills(x.revised.Narrowed, x.revised.events, consent); err != nil {
-		return err
-	}
-	narrowed, err := x.countNarrowedSinceValidation(ctx, made)
+	narrowed, err := x.countNewlyNarrowed(ctx, made)
 	if err != nil && !loss.IsGone(err) {
 		return err
 	}
-	return refuseLostSkills(narrowed, x.revised.events, consent)
+	if !isAccepted {
+		return refuseLostSkills(narrowed, x.revised.events, consent)
+	}
+	if narrowed > 0 {
+		x.warnings = append(x.warnings, fmt.Sprintf("accepted that %d answers lose skills and gain none", narrowed))
+	}
+	return nil
 }
 
-// countNarrowedSinceValidation compares the first dataset with revisions with the last validated dataset, which has combined the skills
-// of all records. Answers that only a failed run has stored do not count, because their combined skills are the fault to repair.
-func (x *extractor) countNarrowedSinceValidation(ctx context.Context, made *lake.Manifest) (narrowed int64, err error) {
+// countNewlyNarrowed counts the answers that have only lost skills, except for those that an earlier run has accepted.
+func (x *extractor) countNewlyNarrowed(ctx context.Context, made *lake.Manifest) (int64, error) {
+	found := x.revised.Narrowed
 	if x.isIncrement || !lake.ValidHash(x.a.Previous) {
-		return 0, nil
+		return found, nil
 	}
 	previous, err := lake.ReadExtraction(ctx, x.env.Blobs, x.a.Previous)
-	if err != nil || previous.RevisedBy == x.made.RevisedBy {
-		return 0, err
+	if err != nil {
+		return found, err
 	}
+	if previous.RevisedBy == x.made.RevisedBy {
+		return found - previous.Narrowed, nil
+	}
+	narrowed, err := x.countNarrowedSince(ctx, previous, made)
+	return max(found, narrowed), err
+}
+
+// countNarrowedSince compares the first dataset with revisions with the last validated dataset, which has combined the skills
+// of all records. Answers that only a failed run has stored do not count, because their combined skills are the fault to repair.
+func (x *extractor) countNarrowedSince(ctx context.Context, previous *lake.Extraction, made *lake.Manifest) (narrowed int64, err error) {
 	validated, err := lake.ReadManifest(ctx, x.env.Blobs, previous.Dataset)
 	for k := 0; k < dataplane.Parts && err == nil; k++ {
 		old := validated.OpenPart(ctx, x.env.Blobs, k)
@@ -158,17 +174,19 @@ func skillsByAnswer(events []dataplane.Event) map[dataplane.AnswerKey][]string {
 }
 
 // expiredRevisions returns the stored answers of a student that still count, although a reread has found other records of them. Such
-// an answer has a newer revision, or an earlier time, from a record that has expired.
+// an answer has a newer revision, a further skill or an earlier time from a record that has expired.
 func expiredRevisions(stored, current []dataplane.Event) (answers [][]dataplane.Event) {
 	found := map[dataplane.AnswerKey]dataplane.Event{}
 	for _, e := range current {
 		found[matchKey(e)] = e
 	}
+	skills, storedSkills := skillsByAnswer(current), skillsByAnswer(stored)
 	for _, answer := range groupAnswers(stored) {
-		now, isFound := found[matchKey(answer[0])]
+		key := matchKey(answer[0])
+		now, isFound := found[key]
 		switch {
 		case !isFound || now.ID == "":
-		case answer[0].Updated > now.Updated:
+		case answer[0].Updated > now.Updated, answer[0].Updated == now.Updated && lake.HasFewerSkills(skills[key], storedSkills[key]):
 			answers = append(answers, answer)
 		case answer[0].Time < now.Time:
 			for k := range answer {

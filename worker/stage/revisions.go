@@ -26,6 +26,7 @@ func hasRevisions(c settings.Columns, level int) bool {
 type revisionFindings struct {
 	lake.RevisionCounts
 	moved, refused int64 // see lake.Moves
+	vacated        int64 // see lake.Revised
 	events         int64 // that the run has read
 }
 
@@ -36,7 +37,9 @@ func (i *importer) applyRevisions(ctx context.Context, records *lake.Events) (*l
 	if err != nil {
 		return nil, fmt.Errorf("apply the revisions: %w", err)
 	}
-	i.revised = revisionFindings{RevisionCounts: r.Counts, moved: r.Moves.Answers, refused: r.Moves.Refused, events: int64(records.Len())}
+	i.revised = revisionFindings{
+		RevisionCounts: r.Counts, moved: r.Moves.Answers, refused: r.Moves.Refused, vacated: r.Vacated, events: int64(records.Len()),
+	}
 	return r.Events, nil
 }
 
@@ -63,6 +66,9 @@ func (f revisionFindings) warnings() (all []string) {
 	if quality.IsMany(f.Immediate, f.events) && 2*f.Immediate > f.Retagged {
 		all = append(all, fmt.Sprintf("in %d answers, a record replaced the skills of the student's record just before it. %s",
 			f.Immediate, keepSkillsAdvice))
+	}
+	if f.vacated > 0 {
+		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because %s", f.vacated, wire.VacatedReason))
 	}
 	if f.refused > 0 {
 		all = append(all, fmt.Sprintf("%d answers have a newer record with another student, but the same ID, item and time. Both "+

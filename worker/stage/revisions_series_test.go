@@ -121,6 +121,16 @@ func (p *revisedSeries) extract() wire.TaskResult {
 	return r
 }
 
+// reread retries the extraction, which reads the whole source.
+func (p *revisedSeries) reread() wire.TaskResult {
+	p.t.Helper()
+	retry := p.extraction()
+	retry.Stage.Fresh = true
+	r, err := Tasks().Run(p.t.Context(), p.env, retry)
+	p.mustSucceed(err)
+	return r
+}
+
 // runPipeline extracts and validates.
 func (p *revisedSeries) runPipeline() error {
 	extracted, err := p.tryExtract()

@@ -137,7 +137,43 @@ func TestRevisions_DropSkillsOnlyWithConsent(t *testing.T) {
 	_, err = p.readFile(stagekind.Import, slices.Concat(both, resent(week(1))))
 	p.expectError(err, "160 answers would lose skills")
 	p.settings.Source.AcceptGap = true
-	p.expectEvents(p.extract(), week(1))
+	p.mustSucceed(p.runPipeline())
+	p.expectEvents(p.accepted, week(1))
+	p.settings.Source.AcceptGap = false
+	p.expectEvents(p.reread(), week(1))
+}
+
+func TestRevisions_RefuseRowsThatWereWrittenTogether(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "kafka", "$timestamp")
+	p.send(withSecondSkill(week(1), 1))
+	p.expectError(p.runPipeline(), "remove data.columns.updated")
+}
+
+func TestRevisions_KeepExpiredMovesWithoutTheKey(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "kafka", "updated")
+	moved := resent(week(1))
+	moved[0].Student = "new"
+	p.send(slices.Concat(week(1), moved, week(2)))
+	p.extract()
+	p.broker.Retain(t, "a", 0, 2*weekAnswers)
+	p.settings.Columns.Updated = ""
+	p.expectEvents(p.extract(), slices.Concat(moved, week(2)))
+}
+
+func TestRevisions_TellErasuresOfStudentWhoLostAllAnswers(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "updated")
+	records := append(resent(week(1)), week(1)[0])
+	records[weekAnswers].Student = "former"
+	for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
+		r, err := p.readFile(kind, records)
+		p.mustSucceed(err)
+		if !wire.LeftOutVacated(r.Result) {
+			t.Errorf("%s: result = %s, want a warning about the student", kind, r.Result)
+		}
+	}
 }
 
 func TestRevisions_WarnOnlyOfRowsThatFollowAtOnce(t *testing.T) {
@@ -184,16 +220,13 @@ func TestRevisions_CountChangesInAnyTeamAndAreNotDuplicates(t *testing.T) {
 func TestRevisions_SurviveRereadAfterTheirRecordsExpired(t *testing.T) {
 	t.Parallel()
 	p := newRevisedSeries(t, "kafka", "updated")
-	p.send(slices.Concat(resent(week(1)), mistagged(week(2))))
+	p.send(slices.Concat(resent(week(1)), mistagged(week(2)), mistagged(week(3))))
 	p.send(mistagged(week(1))) // outdated records
+	p.send(week(3))            // further skills
 	p.send(edited(resent(week(2)), func(r *record) { r.Time += 86400 }))
 	p.extract()
-	p.broker.Retain(t, "a", 0, 2*weekAnswers)
-	retry := p.extraction()
-	retry.Stage.Fresh = true
-	r, err := Tasks().Run(t.Context(), p.env, retry)
-	p.mustSucceed(err)
-	p.expectEvents(r, slices.Concat(week(1), week(2)))
+	p.broker.Retain(t, "a", 0, 3*weekAnswers)
+	p.expectEvents(p.reread(), slices.Concat(week(1), week(2), week(3), mistagged(week(3))))
 }
 
 func TestRevisions_ReplaceLakeFilesThatPredateTheColumn(t *testing.T) {
@@ -209,6 +242,8 @@ func TestRevisions_ReplaceLakeFilesThatPredateTheColumn(t *testing.T) {
 	}
 	p.settings.Columns.Updated = "updated"
 	p.expectEvents(p.extract(), week(1))
+	writeLakeFile(t, p.settings, 1, strings.Replace(recordsAsCSV(week(2)), "updated", "renamed", 1))
+	p.expectError(p.runPipeline(), "has no value in the new files")
 }
 
 func TestRevisions_AreReproducedByTheOriginalRule(t *testing.T) {

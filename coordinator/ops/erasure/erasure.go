@@ -233,7 +233,7 @@ func (f *finder) findUploads(s *wire.Stage) {
 	if s.Kind != stagekind.Import && s.Kind != stagekind.Extract {
 		return
 	}
-	holds := wire.LeftOutForgotten(s.Result)
+	holds := wire.LeftOutForgotten(s.Result) || (wire.LeftOutVacated(s.Result) && len(pendingStudents(f.view)) > 0)
 	certain := true
 	for name, hash := range s.Outputs {
 		holds = holds || (name != "extraction" && f.isTainted(hash)) // ignore the extraction, which may be tainted only by a redacted file name
