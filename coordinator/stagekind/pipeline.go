@@ -43,7 +43,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
-			featurelevel.JoinedAnswers, featurelevel.TimeColumns,
+			featurelevel.JoinedAnswers, featurelevel.TimeColumns, featurelevel.UniformSources,
 		},
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{

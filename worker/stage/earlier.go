@@ -44,6 +44,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 // extraction stores this number. It is 0 below featurelevel.FileOrder.
 func newestRules(level int) int {
 	changes := []int{
+		featurelevel.UniformSources,
 		featurelevel.TimeColumns, featurelevel.CheckedGuesses, featurelevel.CheckedExports, featurelevel.PlatformExports,
 		featurelevel.LocalTimes, featurelevel.DataForms, featurelevel.FileOrder,
 	}

@@ -65,7 +65,8 @@ func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 	split := wire.Split{Test: 0.2, Valid: 0.2, Seed: 1}
 	extraction := wire.ExtractSettings{ImportSettings: wire.ImportSettings{Name: "g", File: "g.csv", Columns: columns}}
 	events := map[string]string{"events": b.put(text)}
-	for _, earlier := range []int{orderedRules, formRules, timeRules, exportRules - 1, checkedRules, identityRules} { // old versions run during upgrades and to reproduce models
+	// Old versions run during upgrades and to reproduce models.
+	for _, earlier := range []int{orderedRules, formRules, timeRules, exportRules - 1, checkedRules, identityRules, columnRules} {
 		runVersion(stagekind.Extract, earlier, extraction, events)
 	}
 	extracted := run(stagekind.Extract, extraction, events)

@@ -63,9 +63,12 @@ func runExtractAndCompareRules(
 	return r, err
 }
 
-// mayDiffer reports whether any change to the rules can affect this kind of source. If not, the source need not be
+// mayDiffer reports whether any change since a version of the rules can affect this kind of source. If not, the source need not be
 // reread.
-func (c *rulesCheck) mayDiffer() bool {
+func (c *rulesCheck) mayDiffer(rules int) bool {
+	if rules >= extractVersionAt(featurelevel.TimeColumns) && c.newest == extractVersionAt(featurelevel.UniformSources) {
+		return c.s.Source.Kind == "kafka" // in a table, a name that these rules cannot resolve is an error
+	}
 	in := c.a.Stage.Inputs
 	return in["events"] != "" || in["lookup"] != "" || c.s.Source.Kind != settings.Attempts
 }
@@ -73,14 +76,14 @@ func (c *rulesCheck) mayDiffer() bool {
 // checkPrevious handles an extraction under the current rules. It warns if the previous run's rules produce different
 // events.
 func (c *rulesCheck) checkPrevious(ctx context.Context) error {
-	if c.a.Previous == "" || !c.mayDiffer() {
+	if c.a.Previous == "" || !c.mayDiffer(0) {
 		return nil
 	}
 	previous, err := lake.ReadExtraction(ctx, c.env.Blobs, c.a.Previous)
 	if errors.Is(err, lake.ErrNotFound) || (err == nil && previous.Rules >= c.newest) {
 		return nil
 	}
-	if err != nil {
+	if err != nil || !c.mayDiffer(previous.Rules) {
 		return err
 	}
 	plan := c.extraction.Plan
@@ -102,7 +105,7 @@ func (c *rulesCheck) checkContinued(ctx context.Context) error {
 	e := c.extraction
 	e.ComparedRules = c.newest
 	e.Outdated = base.Outdated
-	if !e.Outdated && c.mayDiffer() {
+	if !e.Outdated && c.mayDiffer(e.Rules) {
 		if e.Outdated, err = c.compareRules(ctx, base.ComparedRules < c.newest); err != nil {
 			// The dataset itself is complete, so only warn. The next run compares the whole source.
 			c.env.Logger.Warn("cannot compare the reading rules", "error", err)

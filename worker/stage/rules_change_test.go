@@ -146,3 +146,17 @@ func TestExtract_WarnsIfCompactionMayHaveRemovedTombstones(t *testing.T) {
 		t.Error("got no warning after a pause beyond the retention")
 	}
 }
+
+func TestRulesCheck_ComparesOnlyTopicsForSourceRules(t *testing.T) {
+	t.Parallel()
+	for kind, want := range map[string]bool{"kafka": true, "postgres": false, "lake": false, "": false} {
+		c := rulesCheck{newest: sourceRules}
+		c.s.Source.Kind = kind
+		if got := c.mayDiffer(columnRules); got != want {
+			t.Errorf("%q: mayDiffer = %t, want %t", kind, got, want)
+		}
+		if !c.mayDiffer(identityRules) {
+			t.Errorf("%q: mayDiffer = false for older rules, want true", kind)
+		}
+	}
+}

@@ -10,5 +10,6 @@ const (
 	joinRules     = 9  // of extract, at featurelevel.JoinedAnswers
 	identityRules = 9  // of extract, at featurelevel.CheckedGuesses
 	columnRules   = 10 // of extract, at featurelevel.TimeColumns
+	sourceRules   = 11 // of extract, at featurelevel.UniformSources
 	momentRules   = 4  // of shard, at featurelevel.SimultaneousAnswers
 )

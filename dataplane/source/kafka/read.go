@@ -53,7 +53,7 @@ func (k *Source) Read(ctx context.Context, plan json.RawMessage, r *table.Reader
 	queue := make(chan chan kafkaChunk, partitionsAhead-1)
 	names := r.Columns()
 	defer r.NameColumns(names)
-	readers := k.valueReaders(names, spans, r)
+	readers := k.columnReaders(spans, r)
 	if k.registry != nil && !r.Rules.Before(schema.TimeRules) {
 		k.registry.options = append(localTimes(), avroOptions()...)
 	}
@@ -145,7 +145,7 @@ func (k *Source) checkSpans(ctx context.Context, spans []span) error {
 
 // readSpan fetches the records of a partition, extracts their values, sends them to out and then closes out. If it
 // cannot read all of s, it sends an error first, unless ctx has ended.
-func (k *Source) readSpan(ctx context.Context, s span, values *valueReader, out chan<- kafkaChunk) {
+func (k *Source) readSpan(ctx context.Context, s span, values *columnReader, out chan<- kafkaChunk) {
 	defer close(out)
 	send := func(c kafkaChunk) bool {
 		select {

@@ -13,7 +13,6 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/format/jsonrow"
 	"cohort/dataplane/settings"
-	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
@@ -29,32 +28,24 @@ type valueReader struct {
 	rules    schema.Rules
 }
 
-// valueReaders returns a reader for each topic in spans. names holds the columns from data.columns. Below feature level
-// 10, Kafka Connect envelopes are treated as ordinary objects.
-func (k *Source) valueReaders(names [schema.NumFields]string, spans []span, r *table.Reader) map[string]*valueReader {
-	all := map[string]*valueReader{}
-	for _, s := range spans {
-		if all[s.topic] != nil {
-			continue
-		}
-		v := &valueReader{topic: s.topic, names: names, registry: k.registry, rules: r.Rules}
-		if !r.FixedColumns {
-			v.names = topicNames(names, k.columns[s.topic])
-		}
-		v.inValue = v.names
-		for f, name := range v.names {
-			if settings.IsRecordPart(name) {
-				v.inValue[f] = ""
-				v.parts = append(v.parts, schema.Field(f))
-			}
-		}
-		all[s.topic] = v
-		v.fields = jsonrow.NewConnectFields(v.inValue)
-		if r.Rules.Before(schema.TimeRules) {
-			v.fields = jsonrow.NewFields(v.inValue)
+// withNames returns a copy of the reader that extracts the columns with exactly these names. Below feature level 10, Kafka Connect
+// envelopes are treated as ordinary objects.
+func (v *valueReader) withNames(names [schema.NumFields]string) *valueReader {
+	named := *v
+	named.names = names
+	named.inValue = names
+	named.parts = nil
+	for f, name := range names {
+		if settings.IsRecordPart(name) {
+			named.inValue[f] = ""
+			named.parts = append(named.parts, schema.Field(f))
 		}
 	}
-	return all
+	named.fields = jsonrow.NewConnectFields(named.inValue)
+	if v.rules.Before(schema.TimeRules) {
+		named.fields = jsonrow.NewFields(named.inValue)
+	}
+	return &named
 }
 
 // topicNames returns names with a topic's column overrides applied.

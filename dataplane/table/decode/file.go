@@ -39,6 +39,7 @@ type File struct {
 	shape    *jsonShape               // structure of a JSON file, once it is known
 	guess    *encodingGuess           // encoding of the text being read; nil if the file is not text
 
+	isRecord       bool // the rows come from a table or topic, and so have no virtual columns; see BindRecords
 	sequences      bool // each row holds a list of answers; see table.Mapper.Sequences
 	skipsMalformed bool // Scan skips invalid rows, so that they do not affect the detected format of the times
 

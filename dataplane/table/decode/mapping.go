@@ -66,7 +66,7 @@ type locator func(field schema.Field, name string) ([]int, error)
 // such as $row, a Hive partition, or a column that locate finds. For a wide table, bind also finds the questions.
 func (f *File) bind(header []string, names [schema.NumFields]string, locate locator) (*mapping, error) {
 	m := &mapping{}
-	wide := schema.IsWide(names)
+	wide := schema.IsWide(names) && !f.isRecord
 	partitions := f.partitionsOutside(header)
 	for _, field := range schema.NamedFields(names) {
 		text := names[field]
@@ -138,6 +138,9 @@ func splitExpression(text string, header []string) []string {
 // virtualOperand returns the operand for a name that is not a column of the table. Such a name is $file, $row,
 // $question, $score, or a Hive partition in outside. ok is false for any other name.
 func (f *File) virtualOperand(name string, outside partitions) (o operand, ok bool) {
+	if f.isRecord {
+		return o, false
+	}
 	switch name {
 	case schema.ColumnFile:
 		base := path.Base(strings.ReplaceAll(f.Name, `\`, "/"))

@@ -15,6 +15,7 @@ const (
 	CheckedRules  Rules = featurelevel.CheckedExports  // resolves rows that change the meaning of other rows, and rejects tables with deleted rows
 	IdentityRules Rules = featurelevel.CheckedGuesses  // uses the whole identity of students and answers, and applies settings before punctuation
 	ColumnRules   Rules = featurelevel.TimeColumns     // reads numeric dates in the job's zone, and despite invalid values in their column
+	SourceRules   Rules = featurelevel.UniformSources  // resolves column names and expressions in topics and tables as in files
 
 	// NewestRules is the zero value, which always selects the newest rules.
 	NewestRules Rules = 0
