@@ -81,10 +81,15 @@ func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 // headerScorer returns a function that scores how likely a row is to be the header.
 func (f *File) headerScorer(names [schema.NumFields]string) func(row []string) int {
 	if f.onHeader != nil {
-		return detect.GuessHeader
+		return detect.IgnoringOutcomes(detect.GuessHeader)
 	}
 	names = f.allNames(names)
-	return func(row []string) int { return detect.ScoreHeader(row, names) }
+	score := func(row []string) int { return detect.ScoreHeader(row, names) }
+	// A wide table may have only one mapped column. In a directory, the header decides whether a file is read at all.
+	if schema.IsWide(names) || (f.member != nil && f.Rules.Before(schema.SourceRules)) {
+		return score
+	}
+	return detect.IgnoringOutcomes(score)
 }
 
 // findColumn returns the index of name in header. If the name is missing, it returns −1 and an error. A name that occurs

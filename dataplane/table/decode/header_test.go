@@ -7,6 +7,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
@@ -45,5 +46,25 @@ func TestHeader_RejectsDuplicateOfMappedColumn(t *testing.T) {
 	text = strings.Replace(text, ", skill", ",other,other", 1)
 	if err := table.ScanFile(t.Context(), tabletest.TextFile("log.csv", strings.Replace(text, ",l\n", ",l,l\n", 1)), tabletest.Collect(&events)); err != nil {
 		t.Errorf("columns that nobody asks for: %v", err)
+	}
+}
+
+func TestHeader_OutcomeWordIsNotAColumnName(t *testing.T) {
+	t.Parallel()
+	columns := tabletest.ColumnsOf("user_id", "", "skill_id", "correct", "order_id")
+	for _, text := range []string{
+		"who,what,how,nth\ns1,t1,INCORRECT,1\ns1,t2,CORRECT,2\n",
+		"who,what,how,nth\nann,sums,Correct,first\n",
+		"Report,,,\nwho,what,correct,topic\ns1,t1,1,sums\n",
+	} {
+		_, _, err := tabletest.ReadText(t, text, columns)
+		logtest.MustFail(t, err, "The file has who, what")
+		header, err := decode.Header(t.Context(), tabletest.TextFile("log.csv", text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if header[0] != "who" {
+			t.Errorf("guessed header = %q, want the row that begins with who", header)
+		}
 	}
 }
