@@ -126,6 +126,9 @@ func (s DataSpec) Section() (string, error) {
 		return "", fmt.Errorf("encode the data section: %w", err)
 	}
 	dropEqual(&all, &defaults)
+	if s.Columns.Correct.EmptyIsWrong {
+		writeEmptyIsWrong(&all)
+	}
 	text, err := yaml.Marshal(map[string]*yaml.Node{"data": &all})
 	return string(text), err
 }

@@ -79,6 +79,9 @@ func (f *ignoredFinder) checkData() {
 	f.warnIf(c.Elapsed == "", "without data.columns.elapsed: no response times are read", "data.columns.elapsed_unit")
 	f.warnIf(c.Correct.Right != "" || c.Correct.Equals != "",
 		"unless the column holds points: right and wrong, or equals, decide which answers are correct", "data.columns.correct.threshold")
+	if c.Correct.EmptyIsWrong && slices.Contains(c.Correct.Drop, "") {
+		f.warnings = append(f.warnings, `data.columns.correct.wrong has no effect while data.columns.correct.drop lists ""`)
+	}
 	f.warnIf(c.Time == "$row" && c.Updated == "", "unless data.columns.time is a column of dates: it is the row number",
 		"data.columns.time_format", "data.columns.time_zone")
 }

@@ -7,15 +7,18 @@ import (
 )
 
 // omittedKeys returns the paths of the keys that Text leaves out although they have values.
-func (s Spec) omittedKeys() [][]string {
+func (s Spec) omittedKeys() (paths [][]string) {
 	switch {
 	case s.Kind == KindFeatures:
-		return [][]string{{"model"}, {"train"}}
+		paths = [][]string{{"model"}, {"train"}}
 	case s.omitsEpochs():
 		// Every release can parse such a file, and the coordinator then chooses the default that its feature level supports.
-		return [][]string{{"train", "epochs"}}
+		paths = [][]string{{"train", "epochs"}}
 	}
-	return nil
+	if s.Data.Columns.Correct.EmptyIsWrong {
+		paths = append(paths, []string{"data", "columns", "correct", "right"}) // see setEmptyIsWrong
+	}
+	return paths
 }
 
 // withoutKeys returns the specification as a YAML mapping that lacks the keys with the given paths.

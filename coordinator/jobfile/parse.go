@@ -63,6 +63,7 @@ func (d *decoder) decodeSpec(root *yaml.Node) Spec {
 	setModelDefaults(root, &spec)
 	d.decode(root, &spec)
 	fillColumns(root, &spec)
+	setEmptyIsWrong(root, &spec.Data.Columns.Correct)
 	if fieldAt(root, "data", "preset") != nil && fieldAt(root, "data", "lookup", "file") == nil {
 		spec.Data.FitPresetLookup()
 	}

@@ -10,14 +10,27 @@ import (
 // identifier matches a table or column name that needs no quoting, optionally qualified by a schema.
 var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_$]*(\.[A-Za-z_][A-Za-z0-9_$]*)?$`)
 
+// sqlName is the pattern of a quoted or unquoted identifier in PostgreSQL.
+const sqlName = `("([^"\x00]|"")+"|[A-Za-z_[:^ascii:]][\w$[:^ascii:]]*)`
+
+// tableName matches the name of a table, optionally qualified by a schema and a database.
+var tableName = regexp.MustCompile(`^` + sqlName + `(\.` + sqlName + `){0,2}$`)
+
+// HasExtendedTableName reports whether source.postgres.table has quotes, a database or characters outside ASCII. Releases
+// below feature level 26 cannot parse such a job file.
+func (s Spec) HasExtendedTableName() bool {
+	table := s.Source.Postgres.Table
+	return table != "" && !identifier.MatchString(table)
+}
+
 func checkPostgres(d *decoder, s *Spec) {
 	p := &s.Source.Postgres
 	d.checkReference("source.postgres.url", p.URL)
 	switch {
 	case (p.Table == "") == (p.Query == ""):
 		d.errorAt("source.postgres", "needs exactly one of table and query")
-	case p.Table != "" && !identifier.MatchString(p.Table):
-		d.errorAt("source.postgres.table", "%q is not a table name such as public.attempts", p.Table)
+	case p.Table != "" && !tableName.MatchString(p.Table):
+		d.errorAt("source.postgres.table", `%q is not a table name such as public.attempts or '"Quiz attempts"'`, p.Table)
 	}
 	if p.Key != "" && !identifier.MatchString(p.Key) {
 		d.errorAt("source.postgres.key", "%q is not a column name", p.Key)

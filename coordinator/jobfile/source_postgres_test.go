@@ -26,3 +26,17 @@ func TestParseSpec_ChecksPostgresMode(t *testing.T) {
 		}
 	}
 }
+
+func TestParseSpec_AcceptsEveryValidTableName(t *testing.T) {
+	t.Parallel()
+	for table, want := range map[string]bool{
+		`"Attempt"`: true, `app."Quiz ""A"".1"`: true, `"App".log$2`: true, "db.public.log": true, "Übungen": true,
+		`"Attempt`: false, `""`: false, "a b": false, "a.": false, "a.b.c.d": false, "1a": false,
+	} {
+		text := "name: n\nkind: pipeline\nsource: {kind: postgres, postgres: {url: 'env:URL', table: '" + table + "'}}"
+		_, err := jobfile.ParseSpec("job.yaml", []byte(text))
+		if got := err == nil; got != want {
+			t.Errorf("%s: got error %v, want valid = %t", table, err, want)
+		}
+	}
+}

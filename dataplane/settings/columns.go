@@ -81,7 +81,8 @@ type Correct struct {
 	Column string `json:"column" yaml:"column"`
 	// Right is the value that marks a correct answer.
 	Right string `json:"right,omitempty" yaml:"right"`
-	// Wrong is the value that marks an incorrect answer.
+	// Wrong is the value that marks an incorrect answer. With `equals` and without the key `right`, `wrong: ""` makes an empty
+	// answer incorrect.
 	Wrong string `json:"wrong,omitempty" yaml:"wrong"`
 	// Drop lists values of the correctness column. Rows with one of these values are skipped.
 	Drop []string `json:"drop,omitempty" yaml:"drop"`
@@ -90,6 +91,8 @@ type Correct struct {
 	// Threshold is the minimum partial credit that counts as correct, such as 0.5 or 50. With 0, rows with partial credit
 	// are skipped.
 	Threshold float64 `json:"threshold,omitempty" yaml:"threshold,omitempty"`
+	// EmptyIsWrong is true if the job file has `equals` and `wrong: ""`.
+	EmptyIsWrong bool `json:"empty_is_wrong,omitempty" yaml:"-"`
 }
 
 // DefaultColumns returns the columns of the ASSISTments logs.

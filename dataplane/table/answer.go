@@ -105,7 +105,7 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, f
 func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fault *schema.Fault) {
 	c := &m.c.Correct
 	switch {
-	case text == "":
+	case text == "" && !c.EmptyIsWrong:
 		return false, "", m.emptyAnswer()
 	case c.Equals != "": // Equals names the answer key column
 		if key == "" {

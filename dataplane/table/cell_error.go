@@ -57,6 +57,8 @@ func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 		return "if the values are points, set data.columns.correct.threshold to the minimum for a correct answer"
 	case f == schema.FieldCorrect && m.c.Correct.Threshold > 1 && m.dividesScores():
 		return "a threshold above 1 counts points, so remove the maximum from data.columns.correct, or set a threshold such as 0.5"
+	case f == schema.FieldCorrect && cell == "" && m.c.Correct.Equals != "":
+		return `to count them as incorrect, set wrong: "" and omit the key right`
 	case f == schema.FieldCorrect && cell != "":
 		return "to skip such rows, list the value in data.columns.correct.drop"
 	case strings.Contains(reason, "data.columns."):

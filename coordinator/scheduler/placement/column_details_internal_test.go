@@ -19,3 +19,21 @@ func TestCheckFeatureLevel_GatesFirstTryAndOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckFeatureLevel_GatesEmptyWrongAndQuotedTables(t *testing.T) {
+	for _, section := range []string{
+		`data: {events: a.csv, columns: {correct: {column: given, equals: key, wrong: ""}}}`,
+		`source: {kind: postgres, postgres: {url: "env:URL", table: '"Attempt"'}}`,
+	} {
+		spec, err := jobfile.ParseSpec("job.yaml", []byte("name: a\nkind: features\n"+section))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if checkFeatureLevel(spec, featurelevel.UniformSources-1) == nil {
+			t.Errorf("%s: got no error before the upgrade, want an error", section)
+		}
+		if err := checkFeatureLevel(spec, featurelevel.UniformSources); err != nil {
+			t.Errorf("%s: got %v after the upgrade, want no error", section, err)
+		}
+	}
+}

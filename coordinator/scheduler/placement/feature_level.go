@@ -47,6 +47,8 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{spec.Model.Kind != "" || spec.Gates.Logistic, featurelevel.ModelKinds, "model.kind and gates.logistic require"},
 		{spec.Data.HasForms() || spec.Source.HasForms(), featurelevel.DataForms, `some keys under "data" or "source" require`},
 		{spec.Data.HasNames(), featurelevel.LocalTimes, `some keys under "data" or "source" require`},
+		{columns.Correct.EmptyIsWrong, featurelevel.UniformSources, `data.columns.correct with equals and wrong: "" requires`},
+		{spec.HasExtendedTableName(), featurelevel.UniformSources, "this form of source.postgres.table requires"},
 		{spec.Data.HasEpoch(), featurelevel.PlatformExports, "data.columns.time_unit with an epoch requires"},
 		{len(columns.MergeSpellings) > 0, featurelevel.PlatformExports, "data.columns.merge_spellings requires"},
 		{len(columns.Groups) > 0 || spec.Gates.GroupCalibration != 0, featurelevel.StudentGroups, "data.columns.groups and gates.group_calibration require"},
