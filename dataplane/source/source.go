@@ -60,6 +60,15 @@ type GapCounter interface {
 	Gap(plan json.RawMessage) (int64, error)
 }
 
+// HiddenRowsNotice begins the warning of a RowHider.
+const HiddenRowsNotice = postgres.RowSecurityNotice
+
+// A RowHider is a Source whose server may withhold rows without an error.
+type RowHider interface {
+	// WarnOfHiddenRows returns a warning if the server restricts the rows that the source can read, and otherwise "".
+	WarnOfHiddenRows(ctx context.Context) (string, error)
+}
+
 // A FileSource is a Source whose files may be deleted or replaced after they were read.
 type FileSource interface {
 	// PlanAgain returns a plan for all current files, including those that last covers.
@@ -80,6 +89,8 @@ type Cluster struct {
 	// WatchValues makes a PostgreSQL source detect changes to the mapped columns of rows that it has already extracted
 	// from a query or a view. It needs feature level 22.
 	WatchValues bool
+	// RecordsRowSecurity sets postgres.Source.RecordsRowSecurity. It needs feature level 26.
+	RecordsRowSecurity bool
 	// RowsMayChange sets postgres.Source.RowsMayChange. It needs feature level 25.
 	RowsMayChange bool
 	// Redactor keeps the IDs of erased students out of plans. It may be nil.
@@ -107,6 +118,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 			return nil, err
 		}
 		p.RowsMayChange = c.RowsMayChange
+		p.RecordsRowSecurity = c.RecordsRowSecurity
 		if c.WatchValues {
 			names := c.Mapper.Names()
 			p.Watched = names[:]

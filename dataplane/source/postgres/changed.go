@@ -35,10 +35,7 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 		return err
 	}
 	defer s.close(ctx)
-	t, err := s.findTarget(ctx)
-	if err != nil {
-		return err
-	}
+	t := s.target
 	if err := t.checkIdentity(plan.pgIdentity); err != nil {
 		return err
 	}

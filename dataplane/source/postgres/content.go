@@ -13,6 +13,7 @@ func (t *pgTarget) contentSQL(watched []string) string {
 	if !t.derived || len(watched) == 0 {
 		return ""
 	}
+	watched = usedColumns(t.columnNames(), watched...)
 	var names []string
 	for _, c := range t.columns {
 		if slices.Contains(watched, c.Name) {

@@ -90,12 +90,25 @@ func (p *Source) queryError(ctx context.Context, err error) error {
 	}
 	var server *pgconn.PgError
 	if !errors.As(err, &server) {
-		return fmt.Errorf("%s: the connection was lost", p.urlName())
+		return fmt.Errorf("%s: the connection was lost%s", p.urlName(), p.standbyAdvice(""))
 	}
 	if text := pgTransientErrors()[server.Code]; text != "" {
-		return fmt.Errorf("%s: %s (SQLSTATE %s)", p.urlName(), text, server.Code)
+		return fmt.Errorf("%s: %s (SQLSTATE %s)%s", p.urlName(), text, server.Code, p.standbyAdvice(server.Code))
 	}
 	return p.statementError(server)
+}
+
+// standbyAdvice returns advice to append to an error that a conflict with recovery may have caused, or "". code is the SQLSTATE.
+// It is empty for a lost connection, because a standby that ends a session cannot always say why.
+func (p *Source) standbyAdvice(code string) string {
+	const remedy = "set hot_standby_feedback = on or raise max_standby_streaming_delay on the standby, or read from the primary"
+	switch {
+	case code == "40001":
+		return ": " + remedy
+	case p.wasStandby && (code == "" || code == "40P01"):
+		return "; if the standby logs a conflict with recovery, " + remedy
+	}
+	return ""
 }
 
 // statementError converts a server error. The result is an *InputError if the statement itself is wrong, so that a
@@ -106,6 +119,8 @@ func (p *Source) statementError(e *pgconn.PgError) error {
 	switch {
 	case e.Code == pgProtocolViolation:
 		return p.poolerError(e)
+	case e.Routine == pgRowSecurityRoutine:
+		return p.newRowSecurityError(e)
 	case e.Code == "42501":
 		return deniedError{&dataplane.InputError{File: p.name(), Text: "the user may not read it (SQLSTATE 42501)"}}
 	case e.Code == "25006":

@@ -35,6 +35,8 @@ type pgFullPlan struct {
 	Source  string `json:"source"`     // the table's name, or the hash of the query
 	Rows    int64  `json:"rows"`       // total number of rows
 	Sum     uint64 `json:"sum,string"` // sum of the rows' content hashes, modulo 2⁶⁴
+
+	RowSecurity bool `json:"row_security,omitempty"` // as in pgPlan
 }
 
 // pgFullVersion differs from every pgPlanVersion, so that the two kinds of plan cannot be confused.
@@ -73,13 +75,19 @@ func (p *Source) planAll(ctx context.Context, last json.RawMessage) (json.RawMes
 	if err != nil {
 		return nil, false, err
 	}
+	before, err := decodePgFullPlan(last)
+	if err != nil {
+		before = pgFullPlan{} // a previous plan from the other mode is ignored
+	}
 	plan, err := s.summarizeAll(ctx)
+	if err == nil {
+		err = s.checkVisible(before.Rows, plan.Rows)
+	}
 	if err != nil {
 		s.close(ctx)
 		return nil, false, err
 	}
-	// A previous plan from the other mode is ignored.
-	if before, err := decodePgFullPlan(last); err == nil && before == plan {
+	if before == plan {
 		s.close(ctx)
 		return last, false, nil
 	}
@@ -90,10 +98,10 @@ func (p *Source) planAll(ctx context.Context, last json.RawMessage) (json.RawMes
 
 // summarizeAll returns a plan for all rows that the session sees.
 func (s *pgSession) summarizeAll(ctx context.Context) (plan pgFullPlan, err error) {
-	t, err := s.findTarget(ctx)
-	if err != nil {
+	if err := s.detectRowSecurity(ctx); err != nil {
 		return plan, err
 	}
+	t := s.target
 	hash, err := s.hashSQL(ctx, t)
 	if err != nil {
 		return plan, err
@@ -108,7 +116,7 @@ func (s *pgSession) summarizeAll(ctx context.Context) (plan pgFullPlan, err erro
 		return plan, fmt.Errorf("%s: cannot parse the server's counts", t.name)
 	}
 	sum.And(sum, new(big.Int).SetUint64(math.MaxUint64))
-	return pgFullPlan{Version: pgFullVersion, Source: t.id.Source, Rows: rows, Sum: sum.Uint64()}, nil
+	return pgFullPlan{Version: pgFullVersion, Source: t.id.Source, Rows: rows, Sum: sum.Uint64(), RowSecurity: s.p.plansRowSecurity()}, nil
 }
 
 // hashSQL returns the SQL for the hash of a row's content. It covers all columns that the user may read.
@@ -141,10 +149,7 @@ func (p *Source) readAll(ctx context.Context, raw json.RawMessage, r *table.Read
 		return err
 	}
 	defer p.suspend(ctx, s)
-	t, err := s.findTarget(ctx)
-	if err != nil {
-		return err
-	}
+	t := s.target
 	hash, err := s.hashSQL(ctx, t)
 	if err != nil {
 		return err
@@ -156,7 +161,7 @@ func (p *Source) readAll(ctx context.Context, raw json.RawMessage, r *table.Read
 	cols.names = append(cols.names, hash)
 	cols.formats = append(cols.formats, pgBinary)
 	sql := fmt.Sprintf("SELECT %s FROM %s ORDER BY 1, %d", strings.Join(cols.names, ", "), t.from, len(cols.names))
-	found := pgFullPlan{Version: pgFullVersion, Source: t.id.Source}
+	found := pgFullPlan{Version: pgFullVersion, Source: t.id.Source, RowSecurity: plan.RowSecurity}
 	err = s.stream(ctx, t, sql, nil, cols, r, func(row [][]byte) error {
 		found.Rows++
 		found.Sum += binary.BigEndian.Uint64(row[len(row)-1])

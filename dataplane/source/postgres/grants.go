@@ -50,22 +50,35 @@ func (p *Source) deniedColumns(ctx context.Context, columns []string) (table str
 	if p.spec.Table == "" {
 		return "", nil
 	}
-	s, err := p.connect(ctx)
+	s, err := p.open(ctx)
 	if err != nil {
 		return "", nil
 	}
 	defer s.close(ctx)
-	const sql = `SELECT format('%I.%I', c.relnamespace::regnamespace, c.relname), quote_ident(a.attname)
-FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
-WHERE c.oid = to_regclass($1) AND a.attname = ANY ($2::text[]) AND NOT has_column_privilege(c.oid, a.attnum, 'SELECT')
-ORDER BY a.attnum < 0, a.attnum`
-	err = s.forEachRow(ctx, sql, []string{p.spec.Table, pgArray(columns)}, func(row [][]byte) error {
+	if s.begin(ctx, nil) != nil {
+		return "", nil
+	}
+	const sql = `SELECT format('%s.%I', c.relnamespace::regnamespace, c.relname), a.attname, quote_ident(a.attname),
+has_column_privilege(c.oid, a.attnum, 'SELECT') FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
+WHERE c.oid = ` + pgTableOID + ` AND NOT a.attisdropped ORDER BY a.attnum < 0, a.attnum`
+	var header []string
+	denied := map[string]string{} // the quoted name of each column that the user may not read
+	err = s.forEachRow(ctx, sql, []string{p.spec.Table, keepCase(p.spec.Table)}, func(row [][]byte) error {
 		table = string(row[0])
-		missing = append(missing, string(row[1]))
+		header = append(header, string(row[1]))
+		if string(row[3]) != "t" {
+			denied[string(row[1])] = string(row[2])
+		}
 		return nil
 	})
 	if err != nil {
 		return "", nil
+	}
+	used := usedColumns(header, columns...)
+	for _, name := range header {
+		if denied[name] != "" && slices.Contains(used, name) {
+			missing = append(missing, denied[name])
+		}
 	}
 	return table, missing
 }

@@ -161,6 +161,9 @@ func TestInteropPostgres_ReadsFromRealServer(t *testing.T) {
 		"FullReadsAreThePlannedOnes":   fullReadsAreThePlannedOnes,
 		"SamplesCompactDates":          samplesCompactDates,
 		"GrantsOnColumns":              grantsOnColumns,
+		"RowSecurity":                  rowSecurity,
+		"ReloadedTables":               reloadedTables,
+		"NamesAndExpressions":          namesAndExpressions,
 		"ThroughAPooler":               throughAPooler(s),
 	} {
 		t.Run(name, func(t *testing.T) {

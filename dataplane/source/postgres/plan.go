@@ -23,6 +23,8 @@ type pgPlan struct {
 	Last   string    `json:"last"`             // greatest key among the new rows
 	// Content is like Sum, but adds up the hashes from contentSQL. It is empty if they were not computed.
 	Content string `json:"content,omitempty"`
+	// RowSecurity is true if row-level security applied; see Source.RecordsRowSecurity.
+	RowSecurity bool `json:"row_security,omitempty"`
 }
 
 // pgRange is the range of keys from First up to, but excluding, the First of the next range. The last range ends at

@@ -21,16 +21,22 @@ import (
 // An increment requires that the extracted rows are unchanged. Plan and Read each run in a single read-only transaction,
 // so each sees a consistent snapshot. For full mode, see pgFullPlan.
 type Source struct {
-	// Watched names the columns whose values must not change after a row has been extracted; see contentSQL. Releases
+	// Watched has the column expressions whose values must not change after a row has been extracted; see contentSQL. Releases
 	// below feature level 22 cannot read plans that were made with Watched set.
 	Watched []string
 	// RowsMayChange makes Plan return ErrRowsChanged instead of an *InputError, and keep its snapshot for Read. Without that
 	// snapshot, Read reports updated rows as expired.
 	RowsMayChange bool
+	// RecordsRowSecurity makes plans say whether row-level security applies. Releases below feature level 26 cannot read such plans.
+	RecordsRowSecurity bool
 
 	spec   settings.Postgres
 	config *pgconn.Config
 	held   *pgHeldTransaction // transaction that Plan left open for Read
+
+	rowSecurity      string // describes the row-level security that applies; empty if none does
+	knowsRowSecurity bool   // rowSecurity is valid
+	wasStandby       bool   // the last session was on a standby
 }
 
 // ErrRowsChanged means that the table is that of the last plan, but extracted rows were updated or deleted.
@@ -117,11 +123,11 @@ func (p *Source) planNew(ctx context.Context, last json.RawMessage) (json.RawMes
 		return nil, false, err
 	}
 	defer p.suspend(ctx, s)
-	t, err := s.findTarget(ctx)
-	if err != nil {
+	t := s.target
+	if err := s.checkContinues(t, before); err != nil {
 		return nil, false, err
 	}
-	if err := s.checkContinues(t, before); err != nil {
+	if err := s.detectRowSecurity(ctx); err != nil {
 		return nil, false, err
 	}
 	sum, err := s.summary(ctx, t, before)
@@ -129,6 +135,9 @@ func (p *Source) planNew(ctx context.Context, last json.RawMessage) (json.RawMes
 		return nil, false, err
 	}
 	if sum.rows == sum.oldRows {
+		if s.hasRowSecurityChanged(before) {
+			return nil, false, ErrRowsChanged
+		}
 		return last, false, nil
 	}
 	plan := s.plan(t, sum, before)

@@ -153,6 +153,8 @@ func (r pgReply) sendRows(b *pgproto3.Backend) {
 func threeRows() pgScript {
 	return pgScript{
 		{"pg_current_snapshot", pgReply{rows: [][]any{{"740:750:741", "747", "f"}}}},
+		{"pg_locks", pgReply{rows: [][]any{{"public.attempts", "t", "f"}}}},
+		{"SELECT FROM", pgReply{}},
 		{"to_regclass", pgReply{rows: [][]any{{"16384", "16390", "public.attempts", "r"}}}},
 		{"quote_ident", pgReply{rows: [][]any{{"attempts", "public.attempts"}}}},
 		{"SELECT q.* FROM", pgReply{names: []string{"id", "student", "skill", "correct", "at"}, types: []uint32{20, 0, 0, 0, 20}}},
@@ -376,4 +378,25 @@ func TestPostgres_TimesOutOnUnresponsiveServer(t *testing.T) {
 	}
 	_, _, err = src.Plan(t.Context(), nil)
 	pretendedFault(t, err, false, "cannot be reached: no response in time")
+}
+
+func TestPostgres_ErrorsNameTheirRemedy(t *testing.T) {
+	last, _, err := openPretended(t, "15.1", threeRows).Plan(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	standby := threeRows().with("pg_current_snapshot", pgReply{rows: [][]any{{"740:750:741", "747", "t"}}})()
+	for _, code := range []string{"40001", "40P01"} {
+		_, _, err = openPretended(t, "15.1", standby.with("SELECT count(*), ", pgReply{code: code})).Plan(t.Context(), nil)
+		pretendedFault(t, err, false, "hot_standby_feedback = on or raise max_standby_streaming_delay")
+	}
+	rebuilt := threeRows().with("to_regclass", pgReply{rows: [][]any{{"16385", "16391", "public.attempts", "r"}}})
+	_, _, err = openPretended(t, "15.1", rebuilt).Plan(t.Context(), last)
+	pretendedFault(t, err, true, "mode: full")
+}
+
+func TestPostgres_NeverReadsInStaleSnapshot(t *testing.T) {
+	stale := threeRows().with("pg_locks", pgReply{rows: [][]any{{"public.attempts", "f", "t"}}})
+	_, _, err := openPretended(t, "15.1", stale).Plan(t.Context(), nil)
+	pretendedFault(t, err, false, "truncated or rewritten each time")
 }

@@ -51,10 +51,7 @@ func (p *Source) read(ctx context.Context, plan *pgPlan, check *pgRowCheck, r *t
 		return err
 	}
 	defer p.suspend(ctx, s)
-	t, err := s.findTarget(ctx)
-	if err != nil {
-		return err
-	}
+	t := s.target
 	if err := t.checkIdentity(plan.pgIdentity); err != nil {
 		return err
 	}
@@ -75,39 +72,6 @@ func (p *Source) read(ctx context.Context, plan *pgPlan, check *pgRowCheck, r *t
 		return errNotPlanned
 	}
 	return err
-}
-
-// pgColumns holds the selected columns: the key first, then the mapped columns.
-type pgColumns struct {
-	names   []string                   // the SQL expression of each column
-	formats []int16                    // pgText or pgBinary
-	at      [schema.NumFields]int      // index of each field in a row; 0 if unmapped
-	read    [schema.NumFields]pgAppend // converts a field's values to text
-}
-
-// selectColumns finds the columns that a Mapper needs.
-func (t *pgTarget) selectColumns(m *table.Mapper, key string) (*pgColumns, error) {
-	names := m.Names()
-	if names[schema.FieldStudent] == key {
-		return nil, &dataplane.InputError{File: "source.postgres.key", Text: "the key cannot be the student column, because keys appear unmasked in plans and messages"}
-	}
-	c := &pgColumns{names: []string{t.key}, formats: []int16{pgText}}
-	keys := schema.FieldKeys()
-	for f, name := range names {
-		if name == "" {
-			continue
-		}
-		k, err := t.column(keys[f], name)
-		if err != nil {
-			return nil, err
-		}
-		format, read := pgFieldReader(schema.Field(f), t.columns[k].DataTypeOID, m.Rules)
-		c.at[f] = len(c.names)
-		c.read[f] = read
-		c.names = append(c.names, "q."+pgQuote(name))
-		c.formats = append(c.formats, format)
-	}
-	return c, nil
 }
 
 // stream runs a statement that selects the columns c, and passes its rows to r. It calls check with each row first.
@@ -147,28 +111,6 @@ func (s *pgSession) stream(
 func (t *pgTarget) keyRangeSQL(plan *pgPlan) (string, [][]byte) {
 	return fmt.Sprintf("%s >= $1::%s AND %[1]s <= $2::%[2]s", t.key, t.id.KeyType),
 		[][]byte{[]byte(plan.Ranges[0].First), []byte(plan.Last)}
-}
-
-// values converts a row to text and stores the result in v. The strings share one allocation. buf is scratch space, and
-// is returned for reuse with the next row.
-func (c *pgColumns) values(row [][]byte, buf []byte, v *schema.Values) ([]byte, error) {
-	var end [schema.NumFields]int
-	for f, k := range c.at {
-		if k > 0 && row[k] != nil {
-			var err error
-			if buf, err = c.read[f](buf, row[k]); err != nil {
-				return buf, err
-			}
-		}
-		end[f] = len(buf)
-	}
-	text := string(buf)
-	start := 0
-	for f, e := range end {
-		v[f] = text[start:e]
-		start = e
-	}
-	return buf, nil
 }
 
 // errNotPlanned means that the rows from the server do not match the plan.

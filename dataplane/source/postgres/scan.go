@@ -71,6 +71,11 @@ func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*
 	if sum.ids, err = parsePgIDs(row[6]); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.name, err)
 	}
+	if before != nil {
+		if err := s.checkVisible(before.Rows, sum.rows); err != nil {
+			return nil, err
+		}
+	}
 	err = cmp.Or(s.checkUnchanged(t, sum, before), s.checkContent(t, sum, before))
 	if err != nil && s.acceptsChangesSince(before) {
 		return nil, ErrRowsChanged
@@ -137,7 +142,7 @@ func (s *pgSession) plan(t *pgTarget, sum *pgSummary, before *pgPlan) *pgPlan {
 	return &pgPlan{
 		Version: pgPlanVersion, pgIdentity: t.id, Xmax: s.snap.xmax,
 		Taken: newXIDSet(s.snap.xmin, sum.ids), Before: before.taken(),
-		Rows: sum.rows, Sum: sum.sum, New: sum.rows - sum.oldRows, Content: sum.content,
+		Rows: sum.rows, Sum: sum.sum, New: sum.rows - sum.oldRows, Content: sum.content, RowSecurity: s.p.plansRowSecurity(),
 	}
 }
 

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -29,43 +30,55 @@ const pgMinVersion = 14
 
 // pgSession is a connection with one open transaction, and so one snapshot.
 type pgSession struct {
-	p    *Source
-	conn *pgconn.PgConn
-	snap pgSnapshot
+	p      *Source
+	conn   *pgconn.PgConn
+	snap   pgSnapshot
+	later  []pgSetting // the URL's settings that could not be sent while connecting; see dial
+	target *pgTarget   // set by connect
 }
 
-// connect opens a connection, begins a transaction and reads its snapshot.
+// connect opens a connection, and begins a transaction in which the target is locked.
 func (p *Source) connect(ctx context.Context) (*pgSession, error) {
-	conn, later, err := p.dial(ctx)
+	s, err := p.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := &pgSession{p: p, conn: conn}
-	if err := s.begin(ctx, later); err != nil {
+	if err := s.beginLocked(ctx); err != nil {
 		s.close(ctx)
 		return nil, err
 	}
 	return s, nil
 }
 
-// begin checks the server's version, begins the transaction and reads its snapshot. It also applies later, the URL's
-// settings that could not be sent while connecting (see dial).
-func (s *pgSession) begin(ctx context.Context, later []pgSetting) error {
-	if v := s.conn.ParameterStatus("server_version"); pgMajor(v) < pgMinVersion {
-		return &dataplane.InputError{File: s.p.urlName(), Text: fmt.Sprintf("the server is PostgreSQL %d: %d or newer is needed", pgMajor(v), pgMinVersion)}
+// open opens a connection and checks the server's version.
+func (p *Source) open(ctx context.Context) (*pgSession, error) {
+	conn, later, err := p.dial(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if _, err := s.conn.Exec(ctx, s.p.beginSQL()).ReadAll(); err != nil {
-		return s.p.queryError(ctx, err)
+	s := &pgSession{p: p, conn: conn, later: later}
+	if major := pgMajor(conn.ParameterStatus("server_version")); major < pgMinVersion {
+		s.close(ctx)
+		text := fmt.Sprintf("the server is PostgreSQL %d: %d or newer is needed", major, pgMinVersion)
+		return nil, &dataplane.InputError{File: p.urlName(), Text: text}
 	}
-	if err := s.applySettings(ctx, later); err != nil {
+	return s, nil
+}
+
+// begin begins the transaction, locks the tables, and reads the snapshot. A transaction's first SELECT takes its snapshot, so
+// none may precede the locks.
+func (s *pgSession) begin(ctx context.Context, tables []string) error {
+	if err := s.execute(ctx, s.p.beginSQL()); err != nil {
 		return err
 	}
-	settings := pgSettings
-	if s.p.ReadsAll() {
-		settings += "; " + pgSameOrder
+	if err := s.lock(ctx, tables); err != nil {
+		return err
 	}
-	if _, err := s.conn.Exec(ctx, settings).ReadAll(); err != nil {
-		return s.p.queryError(ctx, err)
+	if err := s.applySettings(ctx, s.later); err != nil {
+		return err
+	}
+	if err := s.execute(ctx, s.p.settingsSQL()); err != nil {
+		return err
 	}
 	row, err := s.queryRow(ctx, "SELECT pg_current_snapshot(), age('3'::xid), pg_is_in_recovery()")
 	if err != nil {
@@ -73,6 +86,7 @@ func (s *pgSession) begin(ctx context.Context, later []pgSetting) error {
 	}
 	s.snap, err = parsePgSnapshot(row[0], row[1])
 	s.snap.standby = row[2] == "t"
+	s.p.wasStandby = s.snap.standby
 	return err
 }
 
@@ -83,11 +97,47 @@ func (p *Source) beginSQL() string {
 	if _, set := p.config.RuntimeParams["statement_timeout"]; !set {
 		sql += "; SET LOCAL statement_timeout = 0"
 	}
+	return sql + "; " + pgSettings
+}
+
+// settingsSQL returns the statements that follow the locks and the URL's settings. It repeats pgSettings, which the URL must
+// not override.
+func (p *Source) settingsSQL() string {
+	sql := pgSettings
 	if _, set := p.config.RuntimeParams["transaction_timeout"]; !set {
 		sql += "; " + pgNoTransactionTimeout
 	}
+	if p.ReadsAll() {
+		sql += "; " + pgSameOrder
+	}
 	return sql
 }
+
+// execute runs statements that contain no text from the job file, and discards their results.
+func (s *pgSession) execute(ctx context.Context, sql string) error {
+	if _, err := s.conn.Exec(ctx, sql).ReadAll(); err != nil {
+		return s.p.queryError(ctx, err)
+	}
+	return nil
+}
+
+// try calls run in a savepoint. If the server refuses a statement of run, try returns the refusal, and the transaction continues.
+func (s *pgSession) try(ctx context.Context, run func() error) (refusal, err error) {
+	if err := s.execute(ctx, "SAVEPOINT attempt"); err != nil {
+		return nil, err
+	}
+	err = run()
+	if _, isRefused := errors.AsType[*dataplane.InputError](err); isRefused {
+		return err, s.execute(ctx, "ROLLBACK TO attempt; RELEASE attempt")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.execute(ctx, "RELEASE attempt")
+}
+
+// discardRow is the argument of forEachRow for a statement whose rows do not matter.
+func discardRow([][]byte) error { return nil }
 
 // pgMajor returns the major version in a text like "15.18 (Debian …)" or "16beta1".
 func pgMajor(version string) int {

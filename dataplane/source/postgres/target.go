@@ -64,12 +64,23 @@ func (s *pgSession) findTarget(ctx context.Context) (*pgTarget, error) {
 	return t, s.findKey(ctx, t)
 }
 
-// findTable finds the table by its name, as SQL would, and returns its kind (pg_class.relkind).
+// pgTableOID is the SQL for the OID of the table named $1. If SQL's rules find no table, it tries $2, the result of keepCase.
+const pgTableOID = "coalesce(to_regclass($1), to_regclass($2))"
+
+// keepCase quotes the parts of a table name that has no quotes. YAML removes the quotes from `table: "Attempt"`.
+func keepCase(table string) string {
+	if strings.Contains(table, `"`) {
+		return table
+	}
+	return `"` + strings.ReplaceAll(table, ".", `"."`) + `"`
+}
+
+// findTable finds the table by its name, and returns its kind (pg_class.relkind).
 func (s *pgSession) findTable(ctx context.Context, t *pgTarget) (kind string, err error) {
 	const find = `SELECT c.oid, pg_relation_filenode(c.oid), format('%I.%I', n.nspname, c.relname), c.relkind
-FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1)
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = ` + pgTableOID + `
 UNION ALL SELECT 0, 0, '', '' ORDER BY 1 DESC LIMIT 1`
-	row, err := s.queryRow(ctx, find, s.p.spec.Table)
+	row, err := s.queryRow(ctx, find, s.p.spec.Table, keepCase(s.p.spec.Table))
 	if err != nil {
 		return "", err
 	}
@@ -142,10 +153,7 @@ func (s *pgSession) findKey(ctx context.Context, t *pgTarget) error {
 
 // column returns the index of a column. field is the job file key that names it, for error messages.
 func (t *pgTarget) column(field, name string) (int, error) {
-	names := make([]string, len(t.columns))
-	for k, c := range t.columns {
-		names[k] = c.Name
-	}
+	names := t.columnNames()
 	if k := slices.Index(names, name); k >= 0 {
 		return k, nil
 	}
@@ -171,6 +179,7 @@ func pgQuote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `"
 // checkIdentity returns an error if a plan belongs to a different target.
 func (t *pgTarget) checkIdentity(id pgIdentity) error {
 	text := ""
+	advice := extractAgain
 	switch {
 	case t.id.Source != id.Source && t.id.OID == 0:
 		text = "the query has changed since the last plan"
@@ -180,10 +189,11 @@ func (t *pgTarget) checkIdentity(id pgIdentity) error {
 		text = fmt.Sprintf("the key was %s (%s) in the last plan, and is %s (%s)", id.Key, id.KeyType, t.id.Key, t.id.KeyType)
 	case t.id.OID != id.OID:
 		text = "the table was dropped and recreated since the last plan"
+		advice += `; if it is rebuilt regularly, set "mode: full" in source.postgres, which keeps only its current rows`
 	default:
 		return nil
 	}
-	return &dataplane.InputError{File: t.name, Text: text + ": " + extractAgain}
+	return &dataplane.InputError{File: t.name, Text: text + ": " + advice}
 }
 
 // extractAgain is the advice in errors after which incremental extraction cannot continue.

@@ -2,8 +2,9 @@ package postgres
 
 import (
 	"fmt"
-	"slices"
 	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/logtest"
@@ -14,15 +15,20 @@ import (
 func TestPostgres_InterpretsTextLikeOtherSources(t *testing.T) {
 	t.Parallel()
 	tabletest.CheckTexts(t, func(rows [][]string, r *table.Reader) error {
-		c := &pgColumns{}
-		for f, name := range r.Names() {
-			c.at[f] = 1 + slices.Index(logtest.TextFields(), name) // index 0 is the key column
-			_, c.read[f] = pgReader(pgOIDText)
+		target := &pgTarget{}
+		places := map[string]int{} // by the SQL of a column
+		for k, name := range logtest.TextFields() {
+			target.columns = append(target.columns, pgconn.FieldDescription{Name: name, DataTypeOID: pgOIDText})
+			places["q."+pgQuote(name)] = k
+		}
+		c, err := target.selectColumns(r.Mapper, "key")
+		if err != nil {
+			return err
 		}
 		for k, row := range rows {
-			raw := [][]byte{nil}
-			for _, text := range row {
-				raw = append(raw, []byte(text))
+			raw := [][]byte{nil} // the key
+			for _, name := range c.names[1:] {
+				raw = append(raw, []byte(row[places[name]]))
 			}
 			var v schema.Values
 			if _, err := c.values(raw, nil, &v); err != nil {

@@ -177,7 +177,7 @@ INSERT INTO attempts VALUES (1, 'u', 'i', 's', true, '2024-01-01', 5)`)
 	}{
 		"noTable":         {settings.Postgres{Table: "atempts"}, []string{"atempts: there is no such table; did you mean attempts"}},
 		"noTableSchema":   {settings.Postgres{Table: "public.attempt"}, []string{"did you mean public.attempts"}},
-		"otherCase":       {settings.Postgres{Table: "Mixed"}, []string{`did you mean "Mixed"`}},
+		"otherCase":       {settings.Postgres{Table: "mixed"}, []string{`did you mean "Mixed"`}},
 		"noTableName":     {settings.Postgres{Table: "a b c"}, []string{"a b c"}},
 		"noKey":           {settings.Postgres{Table: "attempts", Key: "idd"}, []string{`column "idd"`, "source.postgres.key", `did you mean "id"`, "student, item"}},
 		"sequence":        {settings.Postgres{Table: "counter"}, []string{"not a table"}},
