@@ -137,3 +137,25 @@ func TestInteropChangingTable_RetryOfFreshRunKeepsStoredAnswers(t *testing.T) {
 	c.ends(retry.ID)
 	c.checkCounts(answerCounts{Events: 700, Read: 600}, c.view(retry.ID))
 }
+
+func TestInteropChangingTable_HiddenRowsAreNotDeletedRows(t *testing.T) {
+	url := servers.StartPostgres(t).URL("postgres")
+	t.Setenv(logURL, url+"&role=tenant")
+	c := &changingTable{product: startProduct(t), db: servers.ConnectPostgres(t, url)}
+	c.file = c.pipeline("hidden", postgresSource("env:"+logURL))
+	c.execute(servers.LogTable + `; CREATE ROLE tenant; GRANT SELECT ON log TO tenant; CREATE POLICY own ON log USING ("user" <> 'u1')`)
+	c.insert(0, 800)
+	c.expectCounts(answerCounts{Events: 800, Read: 800}, c.file)
+
+	c.execute("ALTER TABLE log ENABLE ROW LEVEL SECURITY")
+	j := c.expectCounts(answerCounts{Events: 800, Read: 784}, c.file)
+	got := string(j.Result["dataset"])
+	if !strings.Contains(got, "row-level security") {
+		t.Errorf("got %s, want a warning about row-level security", got)
+	}
+	if strings.Contains(got, "student forget") {
+		t.Errorf("got %s, want no advice to erase students", got)
+	}
+	c.execute("DROP POLICY own ON log")
+	c.expectFailure("row-level security", c.file)
+}

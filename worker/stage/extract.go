@@ -44,6 +44,7 @@ type extractor struct {
 	rejects      []lake.Reject
 	read         *table.Reader
 	history      *table.Reader // reads the history file, which holds answers from before the attempt log; nil if there is none
+	hiddenRows   string        // the warning of a source.RowHider
 	joiner       historyJoiner
 	made         lake.Extraction
 	warnings     []string // from the source
@@ -79,6 +80,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 		return r, err
 	}
 	defer x.redact(&r, &err)
+	defer x.reportHiddenRows(&r, &err)
 	if err := x.resolveRules(ctx); err != nil {
 		return r, err
 	}
@@ -174,18 +176,24 @@ func (x *extractor) readAll(ctx context.Context) error {
 	src, err := source.Open(ctx, x.source, source.Cluster{
 		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.ignoresFileOrder, Redactor: x.redactor, Mapper: x.read.Mapper,
 		WatchValues: x.a.Stage.CodeLevel() >= featurelevel.CheckedExports, BeforeAttempt: x.joiner.noteAttempt,
-		RowsMayChange: rowsMayChange(x.source, x.a.Level),
+		RowsMayChange: rowsMayChange(x.source, x.a.Level), RecordsRowSecurity: x.a.Level >= featurelevel.UniformSources,
 	})
 	if err != nil {
 		return err
 	}
 	defer src.Close() //nolint:errcheck // nothing is written to it
 	if len(recorded) > 0 {
+		if err := x.findHiddenRows(ctx, src); err != nil {
+			return err
+		}
 		x.env.Progress(wire.Progress{Message: "reading " + x.name() + " again"})
 		return x.readPlans(ctx, src, recorded...)
 	}
 	plan, err := x.committedPlan(ctx, src)
 	if err != nil {
+		return err
+	}
+	if err := x.findHiddenRows(ctx, src); err != nil {
 		return err
 	}
 	if x.keepsAnswers() && x.made.Plan == x.a.Last {
@@ -318,7 +326,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	if err := x.checkSkillLists(x.name(), m.Skills); err != nil {
 		return err
 	}
-	retries, err := x.warnOfRetries(ctx, written.students, x.source.Kind == settings.Attempts)
+	retries, err := x.checkHistories(ctx, written.students, x.source.Kind == settings.Attempts)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 func (e *sourceEdit) reportLoss(ctx context.Context, r wire.TaskResult) (wire.TaskResult, error) {
 	lost, err := e.checkLoss(ctx, r.Outputs["extraction"])
 	if err != nil {
-		return wire.TaskResult{}, err
+		return wire.TaskResult{}, withHiddenRowsOf(r, err)
 	}
 	if lost == 0 {
 		return r, nil

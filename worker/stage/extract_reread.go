@@ -39,7 +39,7 @@ func (x *extractor) retainMissing(ctx context.Context, src source.Source, plan *
 	if n > 0 {
 		x.warnings = append(x.warnings, fmt.Sprintf("the whole source was read again. The dataset keeps %d stored answers that the source no longer has", n))
 	}
-	if vanished > 0 && rowsMayChange(x.source, x.a.Level) {
+	if vanished > 0 && x.hiddenRows == "" && rowsMayChange(x.source, x.a.Level) {
 		x.warnings = append(x.warnings, fmt.Sprintf(deletedRowsWarning, vanished))
 	}
 	return nil

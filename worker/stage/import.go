@@ -118,7 +118,7 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 		return r, err
 	}
 	written := describeWritten(events, m, id)
-	retries, err := i.warnOfRetries(ctx, written.students, false)
+	retries, err := i.checkHistories(ctx, written.students, false)
 	if err != nil {
 		return r, err
 	}

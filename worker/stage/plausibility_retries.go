@@ -1,24 +1,14 @@
 package stage
 
 import (
-	"context"
-	"errors"
 	"fmt"
 
 	"cohort/coordinator/student/progress"
 	"cohort/dataplane"
-	"cohort/dataplane/settings"
 )
 
-const (
-	// retrySample is the number of answers after which no further student is examined. Students come in the order of their
-	// masked IDs, so the sample is random.
-	retrySample = 50_000
-	// minSolvedRetries is the minimum number of retries after a correct answer for a warning.
-	minSolvedRetries = 20
-)
-
-var errSampleFull = errors.New("the sample is full")
+// minSolvedRetries is the minimum number of retries after a correct answer for a warning.
+const minSolvedRetries = 20
 
 // retryCounts counts the answers that progress treats as retries.
 type retryCounts struct {
@@ -51,30 +41,16 @@ func (c *retryCounts) suggestsGeneratedProblems() bool {
 	return c.solved >= minSolvedRetries && 4*c.solved >= c.retries && float64(c.solved) > warnAboveFraction*float64(c.answers)
 }
 
-// warnOfRetries returns a warning if new problems seem to count as retries, unless the job maps first_try.
-func (i *importer) warnOfRetries(ctx context.Context, students studentSource, hasAttempts bool) ([]string, error) {
-	if i.s.Columns.FirstTry != (settings.FirstTry{}) {
-		return nil, nil
-	}
-	var c retryCounts
-	err := students(ctx, func(history []dataplane.Event) error {
-		c.addStudent(history[:min(len(history), retrySample)])
-		if c.answers >= retrySample {
-			return errSampleFull
-		}
-		return nil
-	})
-	if err != nil && !errors.Is(err, errSampleFull) {
-		return nil, fmt.Errorf("count retries: %w", err)
-	}
+// warnings returns a warning if new problems seem to count as retries.
+func (c *retryCounts) warnings(hasAttempts bool) []string {
 	if !c.suggestsGeneratedProblems() {
-		return nil, nil
+		return nil
 	}
 	warning := fmt.Sprintf("about %d %% of the answers repeat an item and count as retries, which are no evidence for progress. But %d %% of these retries "+
 		"follow a correct answer. If an item generates a new problem each time, set data.columns.first_try to true",
 		100*c.retries/c.answers, 100*c.solved/c.retries)
 	if hasAttempts {
-		return []string{warning + `, and send attempts with "first_try": true`}, nil
+		return []string{warning + `, and send attempts with "first_try": true`}
 	}
-	return []string{warning + ", or to a column that marks first tries"}, nil
+	return []string{warning + ", or to a column that marks first tries"}
 }
