@@ -124,6 +124,8 @@ type TaskResult struct {
 	Outputs map[string]string `json:"outputs,omitempty"`
 	Result  json.RawMessage   `json:"result,omitempty"`
 	Dataset *Dataset          `json:"dataset,omitempty"` // the record that an import produced
+	// Loss is the result of Assignment.LossCheck, from feature level 26.
+	Loss *CountedLoss `json:"loss,omitempty"`
 	// Features is the record that a features stage produced.
 	Features *FeatureSet `json:"features,omitempty"`
 	// Evaluation is the record of an evaluate stage, and Version is the record of a register stage. The leader assigns the

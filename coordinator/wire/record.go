@@ -96,6 +96,10 @@ type Stage struct {
 	Skippable bool `json:"skippable,omitempty"`
 	// TrainingSkip is set only for the validate stage of a pipeline.
 	TrainingSkip *TrainingSkip `json:"training_skip,omitempty"`
+	// Facts is set only for a register stage, from feature level 26.
+	Facts *RunFacts `json:"facts,omitempty"`
+	// Loss is a completed validation's count of lost answers, from feature level 26.
+	Loss *CountedLoss `json:"loss,omitempty"`
 
 	// Key is the cache key of the result. It covers the kind, version, settings and inputs, and is set when the stage
 	// becomes ready. For an extract stage it also covers the plan, and is set once the plan is committed.
@@ -131,6 +135,7 @@ type CachedResult struct {
 	Stage   string            `json:"stage"`
 	Outputs map[string]string `json:"outputs"`
 	Result  json.RawMessage   `json:"result,omitempty"`
+	Loss    *CountedLoss      `json:"loss,omitempty"`
 	Meta
 }
 

@@ -130,6 +130,9 @@ func (v *validation) run(ctx context.Context) (r wire.TaskResult, err error) {
 		if found.Lost, err = v.countLoss(ctx, a.LossCheck); err != nil {
 			return r, err
 		}
+		if a.Level >= featurelevel.RenamedPipelines {
+			r.Loss = found.Lost
+		}
 		if err := v.noteNoLoss(ctx); err != nil {
 			return r, err
 		}

@@ -2,14 +2,14 @@ package state
 
 import (
 	"slices"
-	"strings"
 
+	"cohort/coordinator/cluster/feedrule"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
 
-// This file has the rules of "The current dataset" in coordinator/serving/DESIGN.md.
+// This file applies the rules of package feedrule.
 
 // Feed finds a model's feed. A model has none until one of its versions has had all traffic.
 func (v *View) Feed(w *Watch, model string) (*wire.Feed, bool) {
@@ -48,15 +48,10 @@ func (t *tx) feedAfterStage(s *wire.Stage) {
 		t.reclaimFeed(j)
 	case s.Kind == stagekind.Validate:
 		t.offerDataset(j)
-	case s.Kind == stagekind.Register && isStartedByUser(j):
+	case s.Kind == stagekind.Register && !t.view().factsOf(j).Unattended:
 		// The run may have reproduced the version that has all traffic. That undoes a bad export, which only a user may ask for.
 		t.offerDataset(j)
 	}
-}
-
-// isStartedByUser reports whether a job was submitted or triggered. See placement.RunOf for the IDs of triggered runs.
-func isStartedByUser(j *wire.Job) bool {
-	return j.Schedule == "" || strings.HasPrefix(j.ID, j.Name+"-t")
 }
 
 // feedAfterRelease is called when a version has been promoted or has got traffic, except by a rollback.
@@ -100,37 +95,33 @@ func (t *tx) countPromotions(version *wire.ModelVersion) (n int) {
 	return n
 }
 
-// claimFeed lets a version's pipeline feed the model, unless a one-off job would displace a schedule. An experiment or a
-// retraining displaces no pipeline.
+// claimFeed lets a version's pipeline feed the model, if the model has no feed or the rules allow that.
 func (t *tx) claimFeed(version *wire.ModelVersion) {
 	v := t.view()
 	j := t.job(version.Job)
 	if j == nil {
 		return
 	}
-	if f, ok := v.Feed(nil, version.Model); ok {
-		mayDisplace := t.schedule(j.Name) != nil || !v.hasScheduledFeed(f)
-		if !mayDisplace || !v.IsRegularRun(j) || v.feedingRunOf(j) == nil {
-			return
-		}
+	_, hasFeed := v.Feed(nil, version.Model)
+	r := v.feedingRunOf(j)
+	if !hasFeed || (r != nil && r.Claims()) {
+		t.setFeed(version.Model, func(f *wire.Feed) { f.Pipeline = v.factsOf(j).Pipeline })
 	}
-	t.setFeed(version.Model, func(f *wire.Feed) { f.Pipeline = v.originOfJob(j).Pipeline })
 }
 
-// reclaimFeed lets a regular run's pipeline feed the model, if it made the version that has all traffic and no schedule feeds
-// the model. Otherwise a pipeline that was rolled back or abandoned would stop the histories.
+// reclaimFeed lets a run's pipeline feed the model, if it made the version that has all traffic and the rules allow that.
 func (t *tx) reclaimFeed(j *wire.Job) {
 	v := t.view()
 	r := v.feedingRunOf(j)
-	if r == nil || !r.data.Guest || !v.IsRegularRun(j) || v.hasScheduledFeed(r.feed) {
+	if r == nil || !r.Reclaims() {
 		return
 	}
-	version := v.versionInCharge(r.feed.Model)
+	version := v.versionInCharge(r.Feed.Model)
 	if version == nil {
 		return
 	}
-	if producer := t.job(version.Job); producer != nil && v.originOfJob(producer).Pipeline == j.Name {
-		t.setFeed(r.feed.Model, func(f *wire.Feed) { f.Pipeline = j.Name })
+	if producer := t.job(version.Job); producer != nil && v.factsOf(producer).Pipeline == j.Name {
+		t.setFeed(r.Feed.Model, func(f *wire.Feed) { f.Pipeline = j.Name })
 	}
 }
 
@@ -140,56 +131,31 @@ func (v *View) hasScheduledFeed(f *wire.Feed) bool {
 	if !ok {
 		return false
 	}
-	register, ok := v.Stage(nil, s.Run, registerStage)
-	return s.Run == "" || (ok && decodeSettings[wire.RegisterSettings](register).Name == f.Model)
+	last, ok := v.Job(nil, s.Run)
+	return s.Run == "" || (ok && v.factsOf(last).Model == f.Model)
 }
 
 // offerDataset makes a job's validated dataset the current dataset of its model, if the rules allow that.
 func (t *tx) offerDataset(j *wire.Job) {
 	r := t.view().feedingRunOf(j)
-	if r == nil || r.validate.Status != wire.Done || !r.isNewer() || r.endsEarlier(t.now) {
+	if r == nil || !r.BecomesCurrent(t.now) {
 		return
 	}
-	version := t.view().versionInCharge(r.feed.Model)
-	hasTraffic := version != nil && r.register.Status == wire.Done && r.register.Outputs["manifest"] == version.Manifest
-
-	isAllowed := hasTraffic || r.keepsAnswers()
-	if r.data.Guest {
-		isAllowed = hasTraffic && r.keepsAnswers() && !r.isServed()
-	}
-	if isAllowed {
-		t.moveFeed(r.feed.Model, r.data)
-	}
+	t.moveFeed(r.Feed.Model, r.Data)
 }
 
 // moveFeed makes a dataset the current dataset of a model.
 func (t *tx) moveFeed(model string, d wire.FedDataset) {
-	if d.HasOnlyAttempts() {
-		d.Dataset = ""
-		d.Extraction = ""
-		d.Mask = ""
-	}
-	changesHistories := true
+	var changesHistories bool
 	var before []wire.FedDataset
 	t.setFeed(model, func(f *wire.Feed) {
-		before = slices.Clone(f.Datasets)
-		if len(f.Datasets) > 0 && f.Datasets[0].Dataset == d.Dataset && hasAllReadersOf(&d, &f.Datasets[0]) {
-			changesHistories = false
-			d.Revision = f.Datasets[0].Revision
-			d.ErasedIndex = f.Datasets[0].ErasedIndex
-		}
-		others := slices.DeleteFunc(f.Datasets, func(old wire.FedDataset) bool { return hasAllReadersOf(&d, &old) })
-		f.Datasets = slices.Insert(others, 0, d)
+		before = f.Datasets
+		f.Datasets, changesHistories = feedrule.Insert(before, d)
 	})
 	if changesHistories {
 		t.forbidSubtraction(model)
 		t.dropOrphans(before)
 	}
-}
-
-// hasAllReadersOf reports whether everyone who can read the dataset old can also read d.
-func hasAllReadersOf(d, old *wire.FedDataset) bool {
-	return d.Course == old.Course && d.IDColumns == old.IDColumns && (d.Mask == old.Mask || old.Mask == "")
 }
 
 // forbidSubtraction records that the predictions in a model's item sums can no longer be repeated. It also rejects the

@@ -4,19 +4,16 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"slices"
 
-	"cohort/coordinator/jobfile"
+	"cohort/coordinator/cluster/feedrule"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // feedingRun is a pipeline's run whose dataset could become the current dataset of a model.
 type feedingRun struct {
-	feed               *wire.Feed
-	validate, register *wire.Stage
-	data               wire.FedDataset // incomplete until the validation has succeeded
+	feedrule.Run
+	validation wire.Status
 }
 
 // feedingRunOf returns nil for a backfill, a retraining, and any job that registers no model with a feed.
@@ -26,26 +23,37 @@ func (v *View) feedingRunOf(j *wire.Job) *feedingRun {
 	if !validates || !registers || register.Kind != stagekind.Register || v.IsBackfillRun(j) {
 		return nil
 	}
-	settings := decodeSettings[wire.RegisterSettings](register)
-	feed, ok := v.Feed(nil, settings.Name)
+	facts := v.factsOf(j)
+	feed, ok := v.Feed(nil, facts.Model)
 	if !ok {
 		return nil
 	}
-	data := v.describeDataset(j, validate.Outputs["dataset"], validate.Resolved["extraction"])
-	data.Course = settings.Course
-	data.Guest = j.Name != feed.Pipeline || !v.IsRegularRun(j)
-	if end := endOfRange(validate); end != 0 {
-		data.Reading.Until = end
+	serving := v.versionInCharge(feed.Model)
+	_, isScheduled := v.Schedule(nil, j.Name)
+	r := feedrule.Run{
+		Feed:            feed,
+		Data:            v.describeDataset(j, validate.Outputs["dataset"], validate.Resolved["extraction"]),
+		Loss:            v.countedLoss(j.ID, validate.Loss, validate.Result),
+		End:             facts.End,
+		Regular:         v.IsRegularRun(j),
+		Validated:       validate.Status == wire.Done,
+		HasTraffic:      serving != nil && register.Status == wire.Done && register.Outputs["manifest"] == serving.Manifest,
+		Scheduled:       isScheduled,
+		FeederScheduled: v.hasScheduledFeed(feed),
 	}
-	return &feedingRun{feed: feed, validate: validate, register: register, data: data}
+	r.Data.Course = facts.Course
+	r.Data.Guest = j.Name != feed.Pipeline || !r.Regular
+	r.Data.Reading.Until = cmp.Or(facts.End, r.Data.Reading.Until)
+	return &feedingRun{Run: r, validation: validate.Status}
 }
 
 // describeDataset describes a dataset that a job has read.
 func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.FedDataset {
+	facts := v.factsOf(j)
 	d := wire.FedDataset{
 		Dataset:    dataset,
 		Extraction: extraction,
-		IDColumns:  v.originOfJob(j).IDColumns(),
+		IDColumns:  facts.IDColumns,
 		Revision:   blobFingerprint(dataset),
 		Job:        j.ID,
 		JobAt:      j.At,
@@ -57,7 +65,7 @@ func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.Fed
 		if upload := uploadOf(extract); upload != "" {
 			d.Upload = blobFingerprint(upload + extract.Inputs["lookup"])
 		}
-	} else if v.originOfJob(j).HasUpload {
+	} else if facts.HasUpload {
 		d.Upload = d.Revision
 	}
 	if record, ok := v.Dataset(nil, dataset); ok { // an erasure may have replaced the record during the run
@@ -66,14 +74,20 @@ func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.Fed
 	return d
 }
 
-// originOfJob returns the origin of a pipeline's data. A retraining has no extract stage, but the file of the original job.
-func (v *View) originOfJob(j *wire.Job) jobfile.Origin {
-	extract, ok := v.Stage(nil, j.ID, extractStage)
-	if !ok {
-		return jobfile.ReadOrigin(j.Spec)
+// factsOf describes a job for the rules of the feed.
+func (v *View) factsOf(j *wire.Job) wire.RunFacts {
+	if facts := v.storedFacts(j.ID); facts != nil {
+		return *facts
 	}
-	s := decodeSettings[wire.ExtractSettings](extract)
-	return jobfile.Origin{Pipeline: j.Name, Source: s.Source.Kind, HasUpload: uploadOf(extract) != "", Columns: s.Columns}
+	return v.deriveFacts(j)
+}
+
+// storedFacts returns the facts that were submitted with a job, or nil.
+func (v *View) storedFacts(job string) *wire.RunFacts {
+	if register, ok := v.Stage(nil, job, registerStage); ok {
+		return register.Facts
+	}
+	return nil
 }
 
 // idColumnsOf returns the value of a version's IDColumns.
@@ -82,7 +96,7 @@ func (t *tx) idColumnsOf(version *wire.ModelVersion) string {
 	if !t.hasFeeds() || j == nil || version.Starter {
 		return ""
 	}
-	return t.view().originOfJob(j).IDColumns()
+	return t.view().factsOf(j).IDColumns
 }
 
 // uploadOf returns the hash of an extract stage's upload, or of the dataset that stands in for an erased upload. It returns
@@ -101,58 +115,4 @@ func blobFingerprint(hash string) string {
 	}
 	sum := sha256.Sum256([]byte(hash))
 	return hex.EncodeToString(sum[:8])
-}
-
-// decodeSettings returns a stage's settings. Invalid settings are left to the stage's task, which reports them.
-func decodeSettings[T any](s *wire.Stage) (settings T) {
-	_ = json.Unmarshal(s.Settings, &settings)
-	return settings
-}
-
-// endOfRange returns the time from which a validate stage leaves answers out, in Unix milliseconds, or 0.
-func endOfRange(validate *wire.Stage) int64 {
-	return decodeSettings[wire.ValidateSettings](validate).To / 1000
-}
-
-// compareAge orders datasets from old to new. Times decide only between runs from below feature level 25.
-func compareAge(a, b wire.FedDataset) int {
-	return cmp.Or(
-		cmp.Compare(a.Reading.SubmitIndex, b.Reading.SubmitIndex),
-		cmp.Compare(a.JobAt, b.JobAt),
-		cmp.Compare(a.Reading.ExtractIndex, b.Reading.ExtractIndex),
-	)
-}
-
-// isNewer reports whether the run is newer than the run of the current dataset.
-func (r *feedingRun) isNewer() bool {
-	return len(r.feed.Datasets) == 0 || compareAge(r.data, r.feed.Datasets[0]) > 0
-}
-
-// endsEarlier reports whether the run's time range ends before the current dataset's run, as it may for a catch-up run. It
-// ignores a run that is dated after now, because the clock was then wrong.
-func (r *feedingRun) endsEarlier(now int64) bool {
-	end := endOfRange(r.validate)
-	if end == 0 || len(r.feed.Datasets) == 0 {
-		return false
-	}
-	current := r.feed.Datasets[0].JobAt
-	return end < current && current <= now
-}
-
-// predecessor returns the dataset that the run's dataset would supersede, or else the newest of its course, or nil.
-func (r *feedingRun) predecessor() *wire.FedDataset {
-	k := slices.IndexFunc(r.feed.Datasets, func(old wire.FedDataset) bool { return hasAllReadersOf(&r.data, &old) })
-	if k < 0 {
-		k = slices.IndexFunc(r.feed.Datasets, func(old wire.FedDataset) bool { return old.Course == r.data.Course })
-	}
-	if k < 0 {
-		return nil
-	}
-	return &r.feed.Datasets[k]
-}
-
-// isServed reports whether the feed already has the run's dataset.
-func (r *feedingRun) isServed() bool {
-	old := r.predecessor()
-	return old != nil && r.data.Dataset != "" && old.Dataset == r.data.Dataset
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"cohort/coordinator/cluster/feedrule"
 	"cohort/coordinator/wire"
 )
 
@@ -38,7 +39,7 @@ func (t *tx) startFeed(model string) {
 			datasets = append(datasets, d)
 		}
 	}
-	slices.SortStableFunc(datasets, compareAge)
+	slices.SortStableFunc(datasets, feedrule.CompareAge)
 	for _, d := range datasets {
 		t.moveFeed(model, d)
 	}

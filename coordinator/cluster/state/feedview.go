@@ -55,15 +55,15 @@ func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, key string) *
 func (v *View) explainFeedingPipeline(w *Watch, f *wire.Feed) string {
 	for _, j := range v.JobsNamed(w, f.Pipeline, maxSearchedJobs) {
 		r := v.feedingRunOf(j)
-		if r == nil || r.feed.Model != f.Model || r.data.Guest || !r.validate.Status.Final() {
+		if r == nil || r.Feed.Model != f.Model || r.Data.Guest || !r.validation.Final() {
 			continue
 		}
 		switch {
-		case !r.isNewer():
-		case r.validate.Status == wire.Done:
+		case !r.IsNewer():
+		case r.validation == wire.Done:
 			return r.explainValidated()
-		case r.data.HasOnlyAttempts():
-		case r.validate.Status == wire.Failed:
+		case r.Data.HasOnlyAttempts():
+		case r.validation == wire.Failed:
 			return fmt.Sprintf("the data of job %s failed validation", j.ID)
 		case j.Status == wire.Done:
 			return fmt.Sprintf("job %s found too few answers to validate them", j.ID)
@@ -77,14 +77,14 @@ func (v *View) explainFeedingPipeline(w *Watch, f *wire.Feed) string {
 
 // explainValidated returns why the validated dataset of a regular run is not the current dataset.
 func (r *feedingRun) explainValidated() string {
-	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
+	if r.Loss.Answers > 0 {
 		return fmt.Sprintf("the data of job %s lacks answers that are served (answers: %d, students: %d): run the job with the right file, or deploy that job's version",
-			r.data.Job, loss.Answers, loss.Students)
+			r.Data.Job, r.Loss.Answers, r.Loss.Students)
 	}
-	if r.isServed() || r.data.HasOnlyAttempts() {
+	if r.IsServed() || r.Data.HasOnlyAttempts() {
 		return ""
 	}
-	return fmt.Sprintf("the data of job %s has not replaced the current dataset: run pipeline %s again", r.data.Job, r.feed.Pipeline)
+	return fmt.Sprintf("the data of job %s has not replaced the current dataset: run pipeline %s again", r.Data.Job, r.Feed.Pipeline)
 }
 
 // explainOtherPipeline returns why the dataset of the newest version is not served, if the feeding pipeline did not make it
@@ -99,18 +99,18 @@ func (v *View) explainOtherPipeline(f *wire.Feed) string {
 		return ""
 	}
 	r := v.feedingRunOf(j)
-	if r == nil || !r.data.Guest || !r.isNewer() || r.isServed() || r.data.HasOnlyAttempts() {
+	if r == nil || !r.Data.Guest || !r.IsNewer() || r.IsServed() || r.Data.HasOnlyAttempts() {
 		return ""
 	}
 	return fmt.Sprintf("job %s is not a regular run of pipeline %s, and %s", j.ID, f.Pipeline, r.explainGuest())
 }
 
 func (r *feedingRun) explainGuest() string {
-	if r.keepsAnswers() {
+	if r.KeepsAnswers() {
 		return "its version has not taken all traffic"
 	}
-	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
-		return fmt.Sprintf("lacks answers that are served (answers: %d, students: %d)", loss.Answers, loss.Students)
+	if r.Loss.Answers > 0 {
+		return fmt.Sprintf("lacks answers that are served (answers: %d, students: %d)", r.Loss.Answers, r.Loss.Students)
 	}
 	return "its answers could not be compared with the current dataset, which may have another mask key"
 }

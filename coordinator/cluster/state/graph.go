@@ -86,6 +86,7 @@ func (t *tx) resetStage(s *wire.Stage, checkpoint *wire.Checkpoint) {
 	s.Reason = ""
 	s.Outputs = nil
 	s.Result = nil
+	s.Loss = nil
 	s.Round = 0
 	s.Checkpoint = checkpoint
 	s.Started = 0
@@ -145,6 +146,7 @@ func (t *tx) reuseResult(job, name string, cached *wire.CachedResult) {
 	s := *t.stage(job, name)
 	s.Outputs = cached.Outputs
 	s.Result = cached.Result
+	s.Loss = cached.Loss
 	s.Reused = cached.Job + "/" + cached.Stage
 	t.makeFeaturesCurrent(&s)
 	t.completeReused(s)

@@ -14,7 +14,7 @@ import (
 // The state and placement packages are deterministic: time, randomness and I/O must be passed in as arguments.
 func TestStateAndPlacement_UseNoClockRandomnessOrIO(t *testing.T) {
 	banned := []string{"time", "os", "net", "math/rand", "math/rand/v2", "crypto/rand", "net/http", "syscall"}
-	for _, dir := range []string{".", "../../scheduler/placement"} {
+	for _, dir := range []string{".", "../feedrule", "../../scheduler/placement"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %d files, %v", dir, len(files), err)

@@ -13,7 +13,7 @@ import (
 func (v *View) NamesFileOf(newest *wire.ModelVersion) (names, dataset string) {
 	for _, j := range v.JobsNamed(nil, v.pipelineOf(newest), 0) {
 		counts := v.IsRegularRun(j) || (j.ID == newest.Job && !v.IsBackfillRun(j))
-		if !counts || !v.registersModel(j, newest.Model) {
+		if !counts || v.factsOf(j).Model != newest.Model {
 			continue
 		}
 		read, ok := v.Stage(nil, j.ID, jobfile.SkillNamesStage)
@@ -40,9 +40,4 @@ func (v *View) pipelineOf(version *wire.ModelVersion) string {
 		return j.Name
 	}
 	return ""
-}
-
-func (v *View) registersModel(j *wire.Job, model string) bool {
-	register, ok := v.Stage(nil, j.ID, registerStage)
-	return ok && decodeSettings[wire.RegisterSettings](register).Name == model
 }

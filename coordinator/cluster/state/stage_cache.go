@@ -181,7 +181,7 @@ func (t *tx) cachedResult(s *wire.Stage) *wire.CachedResult {
 // cacheResult stores a completed stage's result in the cache, and as the latest result of its series.
 func (t *tx) cacheResult(s *wire.Stage) {
 	if s.Key != "" {
-		cached := &wire.CachedResult{Key: s.Key, Job: s.Job, Stage: s.Name, Outputs: s.Outputs, Result: s.Result}
+		cached := &wire.CachedResult{Key: s.Key, Job: s.Job, Stage: s.Name, Outputs: s.Outputs, Result: s.Result, Loss: s.Loss}
 		cached.CreateIndex = t.index
 		cached.ModifyIndex = t.index
 		t.put(tableCachedResults, cached)

@@ -233,6 +233,9 @@ func (t *tx) completeTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 			}
 			maps.Copy(outputs, c.Outputs)
 			s.Outputs = outputs
+			if t.level() >= featurelevel.RenamedPipelines {
+				s.Loss = c.Loss
+			}
 			if len(c.Result) > 0 {
 				s.Result = c.Result
 			}

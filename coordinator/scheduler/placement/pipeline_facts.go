@@ -1,0 +1,20 @@
+package placement
+
+import (
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// runFacts returns the value of wire.Stage.Facts for a run's register stage.
+func runFacts(spec jobfile.Spec, run Run) *wire.RunFacts {
+	if run.Level < featurelevel.RenamedPipelines {
+		return nil
+	}
+	var bounds wire.ValidateSettings
+	setRelativeBounds(&bounds, spec, run)
+	f := &wire.RunFacts{Model: spec.Register.Model, Course: spec.Course, Unattended: run.MayWait}
+	f.SetOrigin(jobfile.Origin{Pipeline: spec.Name, Source: spec.Source.Kind, HasUpload: spec.Data.Events != "", Columns: spec.Data.Columns})
+	f.End = bounds.To / 1000
+	return f
+}
