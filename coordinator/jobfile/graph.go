@@ -25,6 +25,9 @@ type GraphNode struct {
 	Run RunKind `yaml:"run" json:"run"`
 	// After lists the stages that must finish before this stage starts.
 	After []string `yaml:"after" json:"after,omitempty"`
+	// Before lists the built-in stages of a pipeline that wait for this stage: `extract`, `register` or both. A stage
+	// before `extract` is never cached.
+	Before []string `yaml:"before,omitempty" json:"before,omitempty"`
 	// Tasks is the number of parallel tasks. An `exec` stage has exactly one task. Default: `1`.
 	Tasks int `yaml:"tasks" json:"tasks"`
 	// Timeout is the time limit for each try of a task, such as `10m`. Without it, there is no limit.

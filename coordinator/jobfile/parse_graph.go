@@ -44,6 +44,7 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 		d.checkDuration(path+".timeout", g.Timeout)
 		d.between(path+".retries", float64(g.Retries), -1, 100)
 		d.checkKind(path, g)
+		d.checkBefore(path, g, builtin)
 	}
 	for k, g := range stages {
 		for j, a := range g.After {

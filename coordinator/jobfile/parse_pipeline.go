@@ -109,6 +109,7 @@ func (d *decoder) checkStages(s *Spec) {
 	d.checkNodes("pipeline", s.Stages, s.builtinStages())
 	d.checkReserved(s)
 	d.checkOmittedInputs(s)
+	d.checkBeforeCycles(s)
 }
 
 // checkExec checks the command of an exec stage.

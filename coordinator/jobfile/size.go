@@ -54,7 +54,7 @@ func (s Spec) SearchSize() Size {
 func (s Spec) DeclaredSize() Size {
 	size := s.SearchSize()
 	for _, g := range s.Stages {
-		size.AddStage(g.Tasks, len(g.After))
+		size.AddStage(g.Tasks, len(g.After)+len(g.Before))
 	}
 	return size
 }

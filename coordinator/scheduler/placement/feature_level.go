@@ -68,6 +68,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{spec.Deploy.CacheMB != 0, featurelevel.Scale, "deploy.cache_mb requires"},
 		{spec.Schedule.MinNew > 0 || spec.Schedule.MaxWait != "", featurelevel.QuietRuns, "schedule.min_new and schedule.max_wait require"},
 		{spec.ReadsTables(), featurelevel.TableExports, "answers and feature tables as inputs of an exec stage require"},
+		{spec.HasPrecedingStages(), featurelevel.PrecedingStages, `the key "before" of a stage requires`},
 		{spec.Course != "", featurelevel.Courses, `the key "course" requires`},
 		{lacksItems, featurelevel.ReliablePredictions, "model.kind rekt without data.columns.item requires"},
 		{columns.SkillName != "", featurelevel.CheckedExports, "data.columns.skill_name requires"},

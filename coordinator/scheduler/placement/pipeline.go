@@ -26,11 +26,7 @@ func expandPipeline(file jobfile.Spec, run Run) ([]wire.Stage, error) {
 		b.addTraining(spec, run, split, inputs)
 	}
 	b.addSkillNames(file)
-	for _, n := range graphNodes(spec) {
-		s, err := graphStage(n, run)
-		b.addError(err)
-		b.stages = append(b.stages, s)
-	}
+	b.addCustomStages(spec, run)
 	if b.err != nil {
 		return nil, b.err
 	}

@@ -99,6 +99,6 @@ func TableError(root, format string) error {
 		example = "In DuckDB: COPY TABLE_NAME TO 'FILE.parquet'"
 	}
 	text := fmt.Sprintf("is a table in %s format, whose files still contain deleted rows. Export a snapshot as Parquet or CSV to another directory "+
-		"and read the export. %s. A pipeline can do this in an exec stage", format, example)
+		"and read the export. %s. A pipeline can do this in an exec stage with \"before: [extract]\"", format, example)
 	return &dataplane.InputError{File: strings.TrimSuffix(root, "/"), Text: text}
 }
