@@ -137,6 +137,12 @@ const (
 	// Use the same `mask.key` in all job files and coordinator configurations. Run each changed job, and restart each changed
 	// coordinator. See `cohort docs histories`.
 	WhenMaskKey = "mask-key"
+	// WhenHistoriesStale fires when newer answers have not reached the students' histories of a deployed model for two regular
+	// runs, and no other alert says why.
+	//
+	// Read the row `newer data` of `cohort model show MODEL`. After renaming a pipeline, delete the old schedule. See
+	// `cohort docs histories`.
+	WhenHistoriesStale = "histories-stale"
 )
 
 // Events for which a rule may ask. An event sends one notice, and opens no incident.
@@ -151,7 +157,7 @@ func AlertConditions() []string {
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
-		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey,
+		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey, WhenHistoriesStale,
 	}
 }
 
@@ -190,5 +196,6 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenErasureOverdue, When: WhenErasureOverdue, For: "24h", Again: "24h"},
 		{Name: WhenTokenExpiring, When: WhenTokenExpiring, Again: "24h"},
 		{Name: WhenMaskKey, When: WhenMaskKey, Again: "24h"},
+		{Name: WhenHistoriesStale, When: WhenHistoriesStale, Group: []string{"model"}, Again: "24h"},
 	}
 }

@@ -267,6 +267,18 @@ var conditions = map[string]func(s *troubled) (end func()){
 		restartWith("another key than that of the job")
 		return func() { restartWith("") }
 	},
+	jobfile.WhenHistoriesStale: func(s *troubled) func() {
+		const deployed = "register: {model: latin, promote: true}\ngates: {auc: 0.1, accuracy: 0.1, improvement: 0}\ndeploy: {replicas: 1}"
+		const registered = "register: {model: latin}\nvalidate: {drift: false}"
+		run := func(students int, keys string) {
+			job := s.submit(s.pipeline(simulate.Config{Students: students, Skills: 4, Answers: 10, Seed: 5}, keys))
+			s.await("the end of the run", time.Minute, func() bool { return s.status(s.api, job).Status.Final() })
+		}
+		run(60, deployed)
+		run(58, registered)
+		run(58, registered)
+		return func() { run(60, registered) }
+	},
 	jobfile.WhenCertificateEnds: func(s *troubled) func() {
 		s.certificate.Store(time.Now().Add(wire.CertificateNotice / 2).Unix())
 		return func() { s.certificate.Store(time.Now().Add(2 * wire.CertificateNotice).Unix()) }

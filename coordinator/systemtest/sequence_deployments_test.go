@@ -115,7 +115,7 @@ func (s *school) expectSettingsOf(c *courseLedger, text string) {
 func (s *school) checkDeploymentSettings(c *courseLedger) {
 	got := s.deploymentSettings(c)
 	mayBeCreated := c.settings.Replicas == 0 && !c.stopped
-	if mayBeCreated && slices.ContainsFunc(s.view().JobsNamed(nil, c.name, 0), s.ranDuringStep) {
+	if mayBeCreated && slices.ContainsFunc(s.pipelineRuns(c), s.ranDuringStep) {
 		c.settings = got
 	}
 	if diff := gocmp.Diff(c.settings, got, cmpopts.EquateEmpty()); diff != "" {

@@ -10,7 +10,7 @@ import (
 // the stored dataset may still contain an erased student.
 func (s *school) downloadAnswers(c *courseLedger, _ int) error {
 	erased := wire.NewForgottenSet(s.view().ForgottenStudents(nil))
-	table, err := s.api.ExportAnswers(s.t.Context(), c.name, "csv", false)
+	table, err := s.api.ExportAnswers(s.t.Context(), c.pipeline, "csv", false)
 	if err != nil {
 		return err
 	}

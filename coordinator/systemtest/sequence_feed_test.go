@@ -18,7 +18,8 @@ import (
 // they reach the students only through the model's current dataset.
 type exportLedger struct {
 	editions  []answerBook
-	validated int // number of editions that a regular run has validated
+	validated int // number of editions that a regular run of the feeding pipeline has validated
+	offered   int // like validated, but for any pipeline
 	// exactFrom is the value of validated from which the histories are known. After all versions were deleted, the retry of any
 	// earlier run may start the model again.
 	exactFrom int
@@ -59,20 +60,27 @@ func (s *school) extendExport(c *courseLedger, choice int) error {
 	if d, ok := s.view().Deployment(nil, c.name); ok && len(d.Routes) > 0 {
 		c.added.exactFrom = min(c.added.exactFrom, n)
 	}
-	gate := choose(choice, "improvement: 0", "improvement: 0.9")
-	return s.runFile(c, strings.Replace(c.jobFile(choice, s.uploadEdition(c)), "improvement: 0", gate, 1))
+	return s.runFile(c, withGate(c.jobFile(choice, s.uploadEdition(c)), choice))
 }
 
-// noteValidatedEditions updates the ledger. It looks only at the jobs, and not at the model's feed.
+// noteValidatedEditions updates the ledger. It does not look at the feed's datasets. After a rename, an edition is due only if
+// the feeding pipeline has just validated it; checkTakeover checks which pipeline that is.
 func (s *school) noteValidatedEditions(c *courseLedger) {
 	v := s.view()
-	for _, j := range v.JobsNamed(nil, c.name, 0) {
+	for _, j := range s.pipelineRuns(c) {
 		validate, _ := v.Stage(nil, j.ID, "validate")
 		if validate.Status != wire.Done || v.IsBackfillRun(j) {
 			continue
 		}
+		before, existed := s.before.Stage(nil, j.ID, "validate")
+		isNew := !existed || before.Status != wire.Done
+		isDue := !c.wasRenamed || (isNew && j.Name == s.feederOf(c))
 		for n := c.added.validated + 1; n <= len(c.added.editions); n++ {
-			if strings.Contains(j.Spec, editionName(n)) {
+			if !strings.Contains(j.Spec, editionName(n)) {
+				continue
+			}
+			c.added.offered = max(c.added.offered, n)
+			if isDue {
 				c.added.validated = n
 			}
 		}
@@ -102,7 +110,7 @@ func (s *school) backfill(c *courseLedger, _ int) error {
 	if time.Now().Before(time.Date(2000, 1, 28, 3, 0, 1, 0, time.UTC)) {
 		return errNothingToChoose
 	}
-	_, err := s.api.Backfill(s.t.Context(), c.name, wire.BackfillRequest{From: "2000-01-28", To: "2000-01-28T03:00:01Z", Parallel: 1})
+	_, err := s.api.Backfill(s.t.Context(), c.pipeline, wire.BackfillRequest{From: "2000-01-28", To: "2000-01-28T03:00:01Z", Parallel: 1})
 	sleep(time.Second) // the leader starts the run
 	return err
 }

@@ -42,6 +42,7 @@ var userOperations = map[string]userOperation{
 
 	"export":        {(*school).extendExport, 6, 3},
 	"experiment":    {(*school).runExperiment, 3, 2},
+	"rename":        {(*school).renamePipeline, 4, 2},
 	"fresh":         {(*school).runFresh, 2, 1},
 	"backfill":      {(*school).backfill, 2, 1},
 	"count":         {(*school).countAnswers, 2, 0},

@@ -13,8 +13,8 @@ import (
 )
 
 // coursePipeline takes the course, the training seed, whether there is a starter, the key "data", whether drift stops
-// a run, and the number of versions to keep.
-const coursePipeline = `name: %[1]s
+// a run, the number of versions to keep, and the pipeline's name.
+const coursePipeline = `name: %[7]s
 kind: pipeline
 course: %[1]s
 schedule: {cron: "0 3 28 * *", min_new: 0.05, max_wait: 45d}
@@ -46,7 +46,7 @@ func (s *school) runPipeline(c *courseLedger, choice int) error {
 }
 
 func (c *courseLedger) jobFile(choice int, data string) string {
-	return fmt.Sprintf(coursePipeline, c.name, 1+choice%3, c.name == liveCourse, data, c.checksDrift, choice/50)
+	return fmt.Sprintf(coursePipeline, c.name, 1+choice%3, c.name == liveCourse, data, c.checksDrift, choice/50, c.pipeline)
 }
 
 func (s *school) runFile(c *courseLedger, spec string) error {
@@ -55,20 +55,20 @@ func (s *school) runFile(c *courseLedger, spec string) error {
 		return err
 	}
 	s.expectSettingsOf(c, spec)
-	_, err := s.api.TriggerSchedule(s.t.Context(), c.name)
+	_, err := s.api.TriggerSchedule(s.t.Context(), c.pipeline)
 	return err
 }
 
 func (s *school) changeSchedule(c *courseLedger, choice int) (err error) {
 	switch choice % 4 {
 	case 0:
-		_, err = s.api.TriggerSchedule(s.t.Context(), c.name)
+		_, err = s.api.TriggerSchedule(s.t.Context(), c.pipeline)
 	case 1:
-		_, err = s.api.PauseSchedule(s.t.Context(), c.name, wire.CheckRequest{})
+		_, err = s.api.PauseSchedule(s.t.Context(), c.pipeline, wire.CheckRequest{})
 	case 2:
-		_, err = s.api.ResumeSchedule(s.t.Context(), c.name, wire.CheckRequest{})
+		_, err = s.api.ResumeSchedule(s.t.Context(), c.pipeline, wire.CheckRequest{})
 	default:
-		_, err = s.api.DeleteSchedule(s.t.Context(), c.name, wire.CheckRequest{})
+		_, err = s.api.DeleteSchedule(s.t.Context(), c.pipeline, wire.CheckRequest{})
 	}
 	return err
 }

@@ -57,11 +57,13 @@ type courseLedger struct {
 	settings  jobfile.DeploySpec    // zero while the model is not deployed
 	stopped   bool                  // a user has stopped the model, and has not started it again
 
+	pipeline    string // the current name of the course's pipeline
+	wasRenamed  bool
 	checksDrift bool // the course's job file enables the drift gates
 }
 
 func newCourseLedger(name string) *courseLedger {
-	c := &courseLedger{name: name, answers: answerBook{}, exported: answerBook{}, undone: map[string]bool{}}
+	c := &courseLedger{name: name, pipeline: name, answers: answerBook{}, exported: answerBook{}, undone: map[string]bool{}}
 	for name == exportedCourse && c.enrolled < firstClassSize {
 		student := c.newStudent()
 		c.exported[student] = c.nextAnswers(student, firstAnswers)

@@ -13,7 +13,7 @@ import (
 // awaitScheduledRun records a few answers, and skips to the next scheduled time. That time is a full hour, so a retention
 // pass starts together with the runs.
 func (s *school) awaitScheduledRun(c *courseLedger, choice int) error {
-	schedule, ok := s.view().Schedule(nil, c.name)
+	schedule, ok := s.view().Schedule(nil, c.pipeline)
 	if !ok || schedule.Paused {
 		return errNothingToChoose
 	}
@@ -21,7 +21,7 @@ func (s *school) awaitScheduledRun(c *courseLedger, choice int) error {
 	due := time.UnixMilli(schedule.Next)
 	s.shutDownFor(time.Until(due) - 10*time.Second)
 	s.eventually("a schedule runs when it is due", func() error {
-		if now, _ := s.view().Schedule(nil, c.name); now.Last < schedule.Next || len(now.Waiting) > 0 {
+		if now, _ := s.view().Schedule(nil, c.pipeline); now.Last < schedule.Next || len(now.Waiting) > 0 {
 			return fmt.Errorf("the run of %s for %v has not started", c.name, due)
 		}
 		return nil
@@ -59,7 +59,7 @@ func (s *school) retagItems(c *courseLedger, choice int) error {
 // acceptDrift follows the advice of the newest run that a drift gate has stopped.
 func (s *school) acceptDrift(c *courseLedger, _ int) error {
 	hasDrifted := func(j *wire.Job) bool { return strings.Contains(j.Reason, "accept-drift") }
-	jobs := s.view().JobsNamed(nil, c.name, 0)
+	jobs := s.view().JobsNamed(nil, c.pipeline, 0)
 	k := slices.IndexFunc(jobs, hasDrifted)
 	if k < 0 {
 		return errNothingToChoose
@@ -77,7 +77,7 @@ func (s *school) acceptDrift(c *courseLedger, _ int) error {
 // deleteAllVersions retires a course. Some choices omit a preparation, so the cluster must refuse.
 func (s *school) deleteAllVersions(c *courseLedger, choice int) error {
 	if choice%4 != 1 {
-		_, err := s.api.DeleteSchedule(s.t.Context(), c.name, wire.CheckRequest{})
+		_, err := s.api.DeleteSchedule(s.t.Context(), c.pipeline, wire.CheckRequest{})
 		s.checkResponse("deletion of a schedule", err)
 	}
 	if choice%4 != 2 {
@@ -87,7 +87,7 @@ func (s *school) deleteAllVersions(c *courseLedger, choice int) error {
 		return err
 	}
 	c.added.forgetValidated()
-	_, isScheduled := s.view().Schedule(nil, c.name)
+	_, isScheduled := s.view().Schedule(nil, c.pipeline)
 	if left := s.view().Versions(nil, c.name); len(left) > 0 || isScheduled {
 		s.violate("a retired model has no versions and no schedule", "%s has %d versions; scheduled: %t", c.name, len(left), isScheduled)
 	}

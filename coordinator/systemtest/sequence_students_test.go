@@ -133,9 +133,11 @@ func (c *courseLedger) diffHistory(student string, history []wire.StudentAnswer)
 	for _, a := range slices.Backward(history) {
 		got = append(got, fmt.Sprintf(format, a.Time, a.Item, a.Correct))
 	}
-	for _, a := range c.added.answersOf(student, c.added.validated) {
+	due := len(c.added.answersOf(student, c.added.validated))
+	for k, a := range c.added.answersOf(student, c.added.offered) {
 		line := fmt.Sprintf(format, a.Time, a.Item, a.Correct)
-		if c.added.validated >= c.added.exactFrom || slices.Contains(got, line) {
+		isDue := k < due && c.added.validated >= c.added.exactFrom
+		if isDue || slices.Contains(got, line) {
 			want = append(want, line)
 		}
 	}

@@ -148,6 +148,8 @@ type LatestResult struct {
 	Outputs map[string]string `json:"outputs"`
 	Job     string            `json:"job"`
 	Stage   string            `json:"stage"`
+	// Shared is true if another pipeline has the answers that regular runs have stored in this extraction. It requires feature level 26.
+	Shared bool `json:"shared,omitempty"`
 	Meta
 }
 

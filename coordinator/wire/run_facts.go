@@ -1,6 +1,13 @@
 package wire
 
-import "cohort/coordinator/jobfile"
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane/settings"
+)
 
 // RunFacts describes a pipeline's run for the rules of its model's Feed. The leader derives it from the job file.
 type RunFacts struct {
@@ -13,6 +20,12 @@ type RunFacts struct {
 	Unattended bool `json:"unattended,omitempty"`
 	// End is the time from which the validation leaves answers out, or 0.
 	End int64 `json:"end_ms,omitempty"`
+	// Window is the length of a source.from that is relative to the run, or 0.
+	Window int64 `json:"window_ms,omitempty"`
+	// Source is a fingerprint of the source's location, the columns and the reference to the mask key.
+	Source string `json:"source"`
+	// Settings is a fingerprint of all settings of the extraction, except the pipeline's name.
+	Settings string `json:"settings"`
 }
 
 // SetOrigin sets the facts that an Origin has.
@@ -20,4 +33,33 @@ func (f *RunFacts) SetOrigin(o jobfile.Origin) {
 	f.Pipeline = o.Pipeline
 	f.IDColumns = o.IDColumns()
 	f.HasUpload = o.HasUpload
+}
+
+// SetRange sets End and Window. at is the time of the run.
+func (f *RunFacts) SetRange(s ValidateSettings, at int64) {
+	f.End = s.To / 1000
+	if s.From != 0 {
+		f.Window = at - s.From/1000
+	}
+}
+
+// SetExtraction sets the fingerprints. They are stored and compared, so a new setting must be absent from the JSON while it is unset.
+func (f *RunFacts) SetExtraction(s ExtractSettings) {
+	s.Name = ""
+	s.Source.AcceptGap = false
+	f.Settings = fingerprintJSON(s)
+	src := s.Source
+	f.Source = fingerprintJSON([]any{
+		src.Kind, s.Columns, s.MaskKey,
+		settings.Kafka{Brokers: src.Kafka.Brokers, Topics: src.Kafka.Topics, Columns: src.Kafka.Columns},
+		src.Postgres.URL, src.Postgres.Table, src.Postgres.Query,
+		src.Lake.URL, src.Lake.Pattern,
+	})
+}
+
+// fingerprintJSON returns a digest that is shorter than a hash, which would look like a blob.
+func fingerprintJSON(v any) string {
+	text, _ := json.Marshal(v) // the settings of a stage are valid JSON
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:16])
 }

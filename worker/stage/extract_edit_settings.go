@@ -20,6 +20,7 @@ func hasSameMapping(old, current wire.ExtractSettings) bool {
 }
 
 func mappingOf(s wire.ImportSettings) wire.ImportSettings {
+	s.Name = ""
 	s.MaskKey = ""
 	s.Filter = nil
 	s.Columns.FirstTry = settings.FirstTry{}

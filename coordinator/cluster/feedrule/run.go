@@ -18,6 +18,7 @@ type Run struct {
 	HasTraffic      bool // the run's version has all traffic
 	Scheduled       bool // the run's pipeline has a schedule
 	FeederScheduled bool // the feeding pipeline has a schedule for this model
+	Continuing      bool // see Continues
 }
 
 // Claims reports whether the run's pipeline feeds the model once the run's version takes all traffic for the first time.
@@ -36,6 +37,8 @@ func (r *Run) BecomesCurrent(now int64) bool {
 	switch {
 	case !r.Validated, !r.IsNewer(), r.endsEarlier(now):
 		return false
+	case r.MayTakeOver():
+		return r.KeepsAnswers()
 	case r.Data.Guest:
 		return r.HasTraffic && r.KeepsAnswers() && !r.IsServed()
 	}
@@ -86,7 +89,8 @@ func (r *Run) NeededCheck() *wire.LossCheck {
 	if !r.Data.Guest && !replacesUpload {
 		return nil
 	}
-	return &wire.LossCheck{Dataset: old.Dataset, LossBasis: wire.LossBasis{Revision: old.Revision, Strict: r.Data.Guest}}
+	isStrict := r.Data.Guest && !r.MayTakeOver()
+	return &wire.LossCheck{Dataset: old.Dataset, LossBasis: wire.LossBasis{Revision: old.Revision, Strict: isStrict}}
 }
 
 // KeepsAnswers reports whether the run is known to lose no answer that it must keep.

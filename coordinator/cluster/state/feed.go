@@ -141,6 +141,10 @@ func (t *tx) offerDataset(j *wire.Job) {
 	if r == nil || !r.BecomesCurrent(t.now) {
 		return
 	}
+	if r.MayTakeOver() {
+		t.takeOverFeed(r.Feed, j.Name)
+		r.Data.Guest = false
+	}
 	t.moveFeed(r.Feed.Model, r.Data)
 }
 

@@ -19,7 +19,7 @@ func (v *View) deriveFacts(j *wire.Job) (f wire.RunFacts) {
 		f.Course = s.Course
 	}
 	if validate, ok := v.Stage(nil, j.ID, validateStage); ok {
-		f.End = decodeSettings[wire.ValidateSettings](validate).To / 1000
+		f.SetRange(decodeSettings[wire.ValidateSettings](validate), j.At)
 	}
 	extract, ok := v.Stage(nil, j.ID, extractStage)
 	if !ok { // a retraining has the file of the original job
@@ -28,6 +28,7 @@ func (v *View) deriveFacts(j *wire.Job) (f wire.RunFacts) {
 	}
 	s := decodeSettings[wire.ExtractSettings](extract)
 	f.SetOrigin(jobfile.Origin{Pipeline: j.Name, Source: s.Source.Kind, HasUpload: uploadOf(extract) != "", Columns: s.Columns})
+	f.SetExtraction(s)
 	return f
 }
 

@@ -40,6 +40,7 @@ func (v *View) feedingRunOf(j *wire.Job) *feedingRun {
 		HasTraffic:      serving != nil && register.Status == wire.Done && register.Outputs["manifest"] == serving.Manifest,
 		Scheduled:       isScheduled,
 		FeederScheduled: v.hasScheduledFeed(feed),
+		Continuing:      v.continuesFeed(facts, feed),
 	}
 	r.Data.Course = facts.Course
 	r.Data.Guest = j.Name != feed.Pipeline || !r.Regular

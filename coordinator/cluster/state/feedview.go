@@ -39,15 +39,20 @@ func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, key string) *
 		status.Job = choices[k].Job
 		status.Until = choices[k].Reading.Until
 	}
-	switch {
-	case len(f.Datasets) > 0 && !isReadable(f.Datasets[0]):
+	status.Waiting = v.explainWaitingData(w, f, version)
+	if len(f.Datasets) > 0 && !isReadable(f.Datasets[0]) {
 		status.Waiting = fmt.Sprintf("the coordinators lack the mask key of job %s: set mask.key in their configuration", f.Datasets[0].Job)
-	case len(f.Datasets) > 0 && !f.Datasets[0].Fits(version):
-		status.Waiting = fmt.Sprintf("job %s has another course or other ID columns than this version: deploy a version with those settings", f.Datasets[0].Job)
-	default:
-		status.Waiting = cmp.Or(v.explainFeedingPipeline(w, f), v.explainOtherPipeline(f))
 	}
 	return status
+}
+
+// explainWaitingData returns why a version does not read the newest answers although it has the mask key, or "".
+func (v *View) explainWaitingData(w *Watch, f *wire.Feed, version *wire.ModelVersion) string {
+	if len(f.Datasets) > 0 && !f.Datasets[0].Fits(version) {
+		const format = "job %s has another course or other ID columns than this version: deploy a version with those settings"
+		return fmt.Sprintf(format, f.Datasets[0].Job)
+	}
+	return cmp.Or(v.explainFeedingPipeline(w, f), v.explainOtherPipeline(f))
 }
 
 // explainFeedingPipeline returns why the newest regular run of the feeding pipeline has not moved the feed, or "". It quotes
@@ -90,11 +95,7 @@ func (r *feedingRun) explainValidated() string {
 // explainOtherPipeline returns why the dataset of the newest version is not served, if the feeding pipeline did not make it
 // in a regular run. Otherwise it returns "".
 func (v *View) explainOtherPipeline(f *wire.Feed) string {
-	newest, ok := v.VersionNamed(nil, f.Model, wire.Latest)
-	if !ok {
-		return ""
-	}
-	j, ok := v.Job(nil, newest.Job)
+	j, ok := v.newestVersionJob(f.Model)
 	if !ok {
 		return ""
 	}
@@ -106,11 +107,16 @@ func (v *View) explainOtherPipeline(f *wire.Feed) string {
 }
 
 func (r *feedingRun) explainGuest() string {
-	if r.KeepsAnswers() {
-		return "its version has not taken all traffic"
-	}
-	if r.Loss.Answers > 0 {
+	isRenamed := r.Continuing && r.Regular && r.Scheduled
+	switch {
+	case r.Loss.Answers > 0 && !r.KeepsAnswers():
 		return fmt.Sprintf("lacks answers that are served (answers: %d, students: %d)", r.Loss.Answers, r.Loss.Students)
+	case r.MayTakeOver():
+		return "its pipeline has not taken over yet: run that pipeline again"
+	case isRenamed && r.FeederScheduled:
+		return fmt.Sprintf(`both have a schedule: after a rename, run "cohort schedule delete %s"`, r.Feed.Pipeline)
+	case r.KeepsAnswers():
+		return "its version has not taken all traffic"
 	}
 	return "its answers could not be compared with the current dataset, which may have another mask key"
 }

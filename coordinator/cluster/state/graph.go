@@ -126,6 +126,7 @@ func (t *tx) makeReady(job, name string) {
 		t.completeReused(s)
 		return
 	}
+	t.continueRenamed(&s)
 	keyed := t.resolveInputs(&s)
 	t.prepareScoring(&s)
 	t.divideIfLarge(&s)

@@ -9,12 +9,15 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// SourceJobs returns the jobs that hold the data from which the schedules continue. That data may be the only copy, so no
+// SourceJobs returns the jobs that hold the data from which schedules and feeds continue. That data may be the only copy, so no
 // retention rule deletes these jobs, even if they have failed.
 func (v *View) SourceJobs() map[string]bool {
 	jobs := map[string]bool{}
 	if v.Level() < featurelevel.KeptAnswers {
 		return jobs
+	}
+	for _, id := range v.feedSourceJobs() {
+		jobs[id] = true
 	}
 	latest := v.latestResultsByStage()
 	for _, s := range v.Schedules(nil) {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -16,6 +17,9 @@ import (
 // cached results.
 func PlanStages(v *View, name string, stages []wire.Stage) []wire.PlannedStage {
 	p := &planner{v: v, name: name, outputs: map[string]map[string]string{}, action: map[string]wire.Action{}}
+	for _, s := range stages {
+		p.facts = cmp.Or(p.facts, s.Facts)
+	}
 	plan := make([]wire.PlannedStage, len(stages))
 	for k, s := range stages {
 		action, why := p.planStage(&s)
@@ -32,6 +36,7 @@ func PlanStages(v *View, name string, stages []wire.Stage) []wire.PlannedStage {
 type planner struct {
 	v       *View
 	name    string
+	facts   *wire.RunFacts
 	outputs map[string]map[string]string // stage → output → hash, for stages with a cached result
 	action  map[string]wire.Action
 	adopted map[string]*wire.Stage // the earlier stages whose results a run that skips its training would take
@@ -73,18 +78,14 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 		}
 	}
 
-	r := p.resolver()
-	_, keyed := r.resolve(s)
+	_, keyed := p.resolver().resolve(s)
 	switch {
 	case s.Fresh:
 		return wire.ActionRun, "a fresh run was requested"
 	case s.Version == 0:
 		return wire.ActionRun, whyNotCached(s.Kind)
 	case readsSource(s):
-		if latest := r.latestResult(s.Line); latest != nil && s.Line != "" {
-			return wire.ActionAsk, "reads what the source has added since " + latest.Job + "/" + latest.Stage
-		}
-		return wire.ActionRun, "reads the whole source"
+		return p.planExtraction(s)
 	}
 	if s.Fan {
 		return p.planFan(s)
@@ -96,6 +97,17 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 		return wire.ActionReuse, "unchanged since " + cached.Job + "/" + cached.Stage
 	}
 	return wire.ActionRun, p.describeChanges(s, keyed)
+}
+
+// planExtraction plans a stage that reads a source.
+func (p *planner) planExtraction(s *wire.Stage) (wire.Action, string) {
+	if r := p.v.findRename(p.facts, s.Line); r != nil && r.inherits {
+		return wire.ActionRun, "continues from the stored answers of pipeline " + r.feeder.facts.Pipeline
+	}
+	if latest := p.v.latestResult(s.Line); latest != nil {
+		return wire.ActionAsk, "reads what the source has added since " + latest.Job + "/" + latest.Stage
+	}
+	return wire.ActionRun, "reads the whole source"
 }
 
 // resolver returns a resolver that takes the outputs of earlier stages from the plan so far.

@@ -203,6 +203,7 @@ func (t *tx) putLatestResult(s *wire.Stage) {
 		Outputs: s.Outputs,
 		Job:     s.Job,
 		Stage:   s.Name,
+		Shared:  t.isTrialOfRename(s),
 	}
 	latest.CreateIndex = t.index
 	latest.ModifyIndex = t.index

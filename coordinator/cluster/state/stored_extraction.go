@@ -33,6 +33,12 @@ func (v *View) storedExtraction(s *wire.Stage) *wire.StoredExtraction {
 	if newest == nil && line != "" {
 		newest = v.newestExtraction(line)
 	}
+	settings := s.Settings // of the series line
+	if r := v.renameOf(s); r != nil && r.inherits && line != "" {
+		newest = r.feeder.stored
+		line = newest.Line
+		settings = r.feeder.extract.Settings
+	}
 	if newest == nil || newest.Outputs["extraction"] == "" {
 		return nil
 	}
@@ -43,7 +49,7 @@ func (v *View) storedExtraction(s *wire.Stage) *wire.StoredExtraction {
 		Discard: s.Fresh && s.Inputs[baseInput] == "", // a retry also sets Fresh, but has the input; see keepStoredAnswers
 	}
 	if newest.Line == line {
-		stored.Settings = s.Settings
+		stored.Settings = settings
 	} else if producer, ok := v.Stage(nil, newest.Job, newest.Stage); ok {
 		stored.Settings = producer.Settings
 	}

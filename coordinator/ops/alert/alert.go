@@ -249,6 +249,7 @@ type View interface {
 	Level() int
 	Tokens(w *state.Watch) []*wire.Token
 	LacksMaskKey(model, key string) bool
+	WaitingData(model string) state.WaitingData
 	Jobs(w *state.Watch, limit int) []*wire.Job
 	Job(w *state.Watch, id string) (*wire.Job, bool)
 	JobsNamed(w *state.Watch, name string, limit int) []*wire.Job

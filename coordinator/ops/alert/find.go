@@ -43,6 +43,7 @@ func findProblems(in Input) map[string][]problem {
 	findExpiringCertificates(in, add)
 	findExpiringTokens(in, add)
 	findMissingMaskKeys(in, add)
+	findStaleHistories(in, problems, add)
 	findPanics(in, add)
 	findOverload(in, add)
 	findDiskFaults(in, add)

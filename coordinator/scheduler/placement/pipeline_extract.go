@@ -18,13 +18,11 @@ const sourceRetries = 7
 // extractStage returns the stage that reads events from a file or a source. An extraction from a source continues the
 // previous run's extraction where possible.
 func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
-	imported := importStage(spec)
-	var importSettings wire.ImportSettings
-	b.addError(json.Unmarshal(imported.Settings, &importSettings))
+	importSettings := b.importSettings(spec)
 	s := wire.Stage{
 		Name:     "extract",
 		Kind:     stagekind.Extract,
-		Inputs:   imported.Inputs,
+		Inputs:   importStage(spec).Inputs,
 		Settings: b.settings(extractSettings(spec, importSettings)),
 	}
 	if spec.Source.Kind == "" { // the events come from a file
@@ -48,6 +46,12 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 		s.Inputs["base"] = "~extraction" // the previous run's output; see wire.Stage.Inputs
 	}
 	return s
+}
+
+// importSettings returns the settings that an extraction shares with an import.
+func (b *builder) importSettings(spec jobfile.Spec) (set wire.ImportSettings) {
+	b.addError(json.Unmarshal(importStage(spec).Settings, &set))
+	return set
 }
 
 // extractSettings returns the settings of the extract stage.

@@ -7,7 +7,7 @@ import (
 )
 
 // runFacts returns the value of wire.Stage.Facts for a run's register stage.
-func runFacts(spec jobfile.Spec, run Run) *wire.RunFacts {
+func (b *builder) runFacts(spec jobfile.Spec, run Run) *wire.RunFacts {
 	if run.Level < featurelevel.RenamedPipelines {
 		return nil
 	}
@@ -15,6 +15,7 @@ func runFacts(spec jobfile.Spec, run Run) *wire.RunFacts {
 	setRelativeBounds(&bounds, spec, run)
 	f := &wire.RunFacts{Model: spec.Register.Model, Course: spec.Course, Unattended: run.MayWait}
 	f.SetOrigin(jobfile.Origin{Pipeline: spec.Name, Source: spec.Source.Kind, HasUpload: spec.Data.Events != "", Columns: spec.Data.Columns})
-	f.End = bounds.To / 1000
+	f.SetRange(bounds, run.At)
+	f.SetExtraction(extractSettings(spec, b.importSettings(spec)))
 	return f
 }

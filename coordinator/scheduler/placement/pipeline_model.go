@@ -43,7 +43,7 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 		registerAfter = append(registerAfter, features)
 	}
 	b.addAfter(registerStage(b, withoutOperatingKeys(spec, run.Level), split, inputs), registerAfter...)
-	b.lastStage().Facts = runFacts(spec, run)
+	b.lastStage().Facts = b.runFacts(spec, run)
 	if spec.Register.Promote && !run.Backfill {
 		b.addPromotion(spec, wire.PromoteSettings{})
 	}

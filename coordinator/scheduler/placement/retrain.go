@@ -185,7 +185,7 @@ func (r *retraining) evaluateStage(inputs map[string]string, quality string) wir
 // registerStage returns the stage that registers the new version, with the remaining data as its inputs.
 func (r *retraining) registerStage(inputs map[string]string) wire.Stage {
 	s := registerStage(&r.b, r.spec, r.m.Split, inputs)
-	s.Facts = runFacts(r.spec, r.run)
+	s.Facts = r.b.runFacts(r.spec, r.run)
 	s.Inputs[dataset] = r.old.Remaining.Dataset
 	s.Inputs[extraction] = r.old.Remaining.Extraction
 	if r.old.Remaining.Extraction == "" {

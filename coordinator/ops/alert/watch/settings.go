@@ -39,6 +39,7 @@ func checkSettings(text string, level int) error {
 		jobfile.WhenSkipped:         featurelevel.SkipAlerts,
 		jobfile.WhenTokenExpiring:   featurelevel.AlertEvents,
 		jobfile.WhenMaskKey:         featurelevel.AlertEvents,
+		jobfile.WhenHistoriesStale:  featurelevel.RenamedPipelines,
 		jobfile.WhenRunFinished:     featurelevel.AlertEvents,
 		jobfile.WhenPromoted:        featurelevel.AlertEvents,
 	}
