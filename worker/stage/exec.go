@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -40,6 +39,9 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	if dataset := a.Stage.Inputs[wire.DatasetInput]; dataset != "" {
 		vars = append(vars, "COHORT_DATASET="+dataset)
 	}
+	if a.Level >= featurelevel.PrecedingStages {
+		vars = append(vars, "COHORT_RUN_TIME="+time.UnixMilli(a.At).UTC().Format(time.RFC3339))
+	}
 	dir, err := newWorkDir(env.Dir, a.Stage.Name)
 	if err != nil {
 		return r, err
@@ -56,7 +58,7 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	})
 	env.Progress(wire.Progress{Message: "running " + s.Command[0]})
 	outcome, err := supervise.Run(ctx, supervise.Command{
-		Path: program, Args: s.Command, Dir: dir.dir, MemoryMB: s.MemoryMB, Env: dir.environment(withRunTime(vars, a)),
+		Path: program, Args: s.Command, Dir: dir.dir, MemoryMB: s.MemoryMB, Env: dir.environment(vars),
 	}, c.out, c.err)
 	c.close()
 	if ended := context.Cause(ctx); ended != nil {
@@ -77,16 +79,6 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 		return r, fmt.Errorf("%s: %w", prefix, err)
 	}
 	return r, nil
-}
-
-// withRunTime adds the run's scheduled time to a command's variables, unless the job file declares that variable.
-func withRunTime(vars []string, a wire.Assignment) []string {
-	const prefix = "COHORT_RUN_TIME="
-	isDeclared := slices.ContainsFunc(vars, func(v string) bool { return strings.HasPrefix(v, prefix) })
-	if isDeclared || a.Level < featurelevel.PrecedingStages {
-		return vars
-	}
-	return append(vars, prefix+time.UnixMilli(a.At).UTC().Format(time.RFC3339))
 }
 
 // formatCommand formats a command on one line. It redacts secrets, and quotes arguments where needed.

@@ -13,16 +13,13 @@ import (
 func TestExec_PassesTheScheduledTime(t *testing.T) {
 	for name, c := range map[string]struct {
 		level int
-		env   []string
 		want  string
 	}{
 		"default":        {level: featurelevel.PrecedingStages, want: "2001-09-09T01:46:40Z"},
-		"declared":       {level: featurelevel.PrecedingStages, env: []string{"COHORT_RUN_TIME=own"}, want: "own"},
 		"during upgrade": {level: featurelevel.PrecedingStages - 1},
 	} {
 		b := newCommandRunner(t)
 		command := script(`printf %s "$COHORT_RUN_TIME" > out`, "out")
-		command.Env = c.env
 		text, err := json.Marshal(command)
 		if err != nil {
 			t.Fatal(err)
