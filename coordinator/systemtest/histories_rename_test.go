@@ -58,6 +58,10 @@ func TestHistories_OutliveTheJobsOfAFormerName(t *testing.T) {
 		source := c.lakeWith(dir, classWith(20))
 		first := c.run(fedPipeline("a", monthly, alwaysPromoted, source))
 		c.rename("a", "b", alwaysPromoted, source) // the source has nothing new
+		c.expect(2, 20, "")
+		c.keepOnly(dir, 20, 21)
+		c.done(c.api.TriggerSchedule(t.Context(), "b")) // version 1 is then no longer the target of a rollback
+		c.expect(3, 21, "")
 		c.done(c.api.ForgetStudents(t.Context(), wire.ForgetStudentsRequest{Students: []wire.StudentToForget{{Student: "learner002"}}}))
 		c.shutDownFor(2 * time.Hour)
 		c.done(c.api.DeleteVersion(t.Context(), wire.DeleteVersion{Model: "latin", Version: 1}))
@@ -65,7 +69,7 @@ func TestHistories_OutliveTheJobsOfAFormerName(t *testing.T) {
 		c.shutDownFor(26 * time.Hour)
 		c.must(c.collectGarbage(nil, 0))
 
-		c.keepOnly(dir, 20, 22)
+		c.keepOnly(dir, 21, 22)
 		c.rename("b", "c", failingGate, source)
 		dataset, _ := c.view().Dataset(nil, c.histories().Dataset)
 		if want := int64(22 * (firstClassSize - 1)); dataset.Events != want {
