@@ -4,14 +4,16 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Run is a pipeline's run whose dataset could become the current dataset of a model. A backfill or a retraining is not a Run.
 type Run struct {
-	Feed *wire.Feed
-	Data wire.FedDataset  // incomplete until the validation has succeeded
-	Loss wire.CountedLoss // the validation's count, or the zero value
-	End  int64            // the end of the run's time range in Unix milliseconds, or 0
+	Level int // the cluster's feature level
+	Feed  *wire.Feed
+	Data  wire.FedDataset  // incomplete until the validation has succeeded
+	Loss  wire.CountedLoss // the validation's count, or the zero value
+	End   int64            // the end of the run's time range in Unix milliseconds, or 0
 
 	Regular         bool // the run is not an experiment
 	Validated       bool
@@ -63,7 +65,9 @@ func (r *Run) endsEarlier(now int64) bool {
 // predecessor returns the dataset that the run's dataset would supersede, or else the newest of its course, or nil.
 func (r *Run) predecessor() *wire.FedDataset {
 	k := slices.IndexFunc(r.Feed.Datasets, func(old wire.FedDataset) bool { return hasAllReadersOf(&r.Data, &old) })
-	if k < 0 {
+	// A version that was trained only on attempts fits any columns, so such a guest would hide the course's newest dataset.
+	hidesNewest := r.Data.Guest && r.Data.HasOnlyAttempts() && r.Level >= featurelevel.RenamedPipelines
+	if k < 0 || hidesNewest {
 		k = slices.IndexFunc(r.Feed.Datasets, func(old wire.FedDataset) bool { return old.Course == r.Data.Course })
 	}
 	if k < 0 {

@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 const now = 3000
@@ -22,7 +23,7 @@ type edits []func(*Run)
 
 func (all edits) run() *Run {
 	feed := &wire.Feed{Datasets: []wire.FedDataset{dataset("old", 1)}}
-	r := &Run{Feed: feed, Data: dataset("new", 2), Regular: true, Validated: true}
+	r := &Run{Level: featurelevel.RenamedPipelines, Feed: feed, Data: dataset("new", 2), Regular: true, Validated: true}
 	for _, edit := range all {
 		edit(r)
 	}
@@ -137,6 +138,17 @@ func TestNeededCheck_CoversUploadsAndGuests(t *testing.T) {
 		"already served":         {edits{guest, served}, nil},
 		"only attempts":          {edits{guest, func(r *Run) { r.Feed.Datasets[0].Dataset = "" }}, nil},
 		"erased":                 {edits{guest, func(r *Run) { r.Feed.Datasets[0].Dataset = wire.ErasedFile }}, nil},
+	})
+}
+
+func TestNeededCheck_ComparesAGuestsAttemptsWithTheNewestDataset(t *testing.T) {
+	returnsToAttempts := func(r *Run) {
+		r.Feed.Datasets = append(r.Feed.Datasets, wire.FedDataset{})
+		r.Data.IDColumns = ""
+	}
+	testRule(t, (*Run).NeededCheck, cases[*wire.LossCheck]{
+		"guest":            {edits{returnsToAttempts, guest}, checkOfOld(true)},
+		"previous release": {edits{returnsToAttempts, guest, func(r *Run) { r.Level-- }}, nil},
 	})
 }
 

@@ -31,6 +31,7 @@ func (v *View) feedingRunOf(j *wire.Job) *feedingRun {
 	serving := v.versionInCharge(feed.Model)
 	_, isScheduled := v.Schedule(nil, j.Name)
 	r := feedrule.Run{
+		Level:           v.Level(),
 		Feed:            feed,
 		Data:            v.describeDataset(j, validate.Outputs["dataset"], validate.Resolved["extraction"]),
 		Loss:            v.countedLoss(j.ID, validate.Loss, validate.Result),
