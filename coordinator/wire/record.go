@@ -99,6 +99,10 @@ type Stage struct {
 	Skippable bool `json:"skippable,omitempty"`
 	// TrainingSkip is set only for the validate stage of a pipeline.
 	TrainingSkip *TrainingSkip `json:"training_skip,omitempty"`
+	// Facts is set only for a register stage, from feature level 26.
+	Facts *RunFacts `json:"facts,omitempty"`
+	// Loss is a completed validation's count of lost answers, from feature level 26.
+	Loss *CountedLoss `json:"loss,omitempty"`
 
 	// Key is the cache key of the result. It covers the kind, version, settings and inputs, and is set when the stage
 	// becomes ready. For an extract stage it also covers the plan, and is set once the plan is committed.
@@ -134,6 +138,7 @@ type CachedResult struct {
 	Stage   string            `json:"stage"`
 	Outputs map[string]string `json:"outputs"`
 	Result  json.RawMessage   `json:"result,omitempty"`
+	Loss    *CountedLoss      `json:"loss,omitempty"`
 	Meta
 }
 
@@ -146,6 +151,8 @@ type LatestResult struct {
 	Outputs map[string]string `json:"outputs"`
 	Job     string            `json:"job"`
 	Stage   string            `json:"stage"`
+	// Shared is true if another pipeline has the answers that regular runs have stored in this extraction. It requires feature level 26.
+	Shared bool `json:"shared,omitempty"`
 	Meta
 }
 

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"strings"
 	"syscall"
+	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/worker/supervise"
 	"cohort/worker/task"
 )
@@ -36,6 +38,9 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	}
 	if dataset := a.Stage.Inputs[wire.DatasetInput]; dataset != "" {
 		vars = append(vars, "COHORT_DATASET="+dataset)
+	}
+	if a.Level >= featurelevel.PrecedingStages {
+		vars = append(vars, "COHORT_RUN_TIME="+time.UnixMilli(a.At).UTC().Format(time.RFC3339))
 	}
 	dir, err := newWorkDir(env.Dir, a.Stage.Name)
 	if err != nil {

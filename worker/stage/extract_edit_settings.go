@@ -25,6 +25,7 @@ func hasSameMapping(old, current wire.ExtractSettings, level int) bool {
 }
 
 func mappingOf(s wire.ImportSettings) wire.ImportSettings {
+	s.Name = ""
 	s.MaskKey = ""
 	s.Filter = nil
 	s.Columns.FirstTry = settings.FirstTry{}

@@ -39,15 +39,20 @@ func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, key string) *
 		status.Job = choices[k].Job
 		status.Until = choices[k].Reading.Until
 	}
-	switch {
-	case len(f.Datasets) > 0 && !isReadable(f.Datasets[0]):
+	status.Waiting = v.explainWaitingData(w, f, version)
+	if len(f.Datasets) > 0 && !isReadable(f.Datasets[0]) {
 		status.Waiting = fmt.Sprintf("the coordinators lack the mask key of job %s: set mask.key in their configuration", f.Datasets[0].Job)
-	case len(f.Datasets) > 0 && !f.Datasets[0].Fits(version):
-		status.Waiting = fmt.Sprintf("job %s has another course or other ID columns than this version: deploy a version with those settings", f.Datasets[0].Job)
-	default:
-		status.Waiting = cmp.Or(v.explainFeedingPipeline(w, f), v.explainOtherPipeline(f))
 	}
 	return status
+}
+
+// explainWaitingData returns why a version does not read the newest answers although it has the mask key, or "".
+func (v *View) explainWaitingData(w *Watch, f *wire.Feed, version *wire.ModelVersion) string {
+	if len(f.Datasets) > 0 && !f.Datasets[0].Fits(version) {
+		const format = "job %s has another course or other ID columns than this version: deploy a version with those settings"
+		return fmt.Sprintf(format, f.Datasets[0].Job)
+	}
+	return cmp.Or(v.explainFeedingPipeline(w, f), v.explainOtherPipeline(f))
 }
 
 // explainFeedingPipeline returns why the newest regular run of the feeding pipeline has not moved the feed, or "". It quotes
@@ -55,15 +60,15 @@ func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, key string) *
 func (v *View) explainFeedingPipeline(w *Watch, f *wire.Feed) string {
 	for _, j := range v.JobsNamed(w, f.Pipeline, maxSearchedJobs) {
 		r := v.feedingRunOf(j)
-		if r == nil || r.feed.Model != f.Model || r.data.Guest || !r.validate.Status.Final() {
+		if r == nil || r.Feed.Model != f.Model || r.Data.Guest || !r.validation.Final() {
 			continue
 		}
 		switch {
-		case !r.isNewer():
-		case r.validate.Status == wire.Done:
+		case !r.IsNewer():
+		case r.validation == wire.Done:
 			return r.explainValidated()
-		case r.data.HasOnlyAttempts():
-		case r.validate.Status == wire.Failed:
+		case r.Data.HasOnlyAttempts():
+		case r.validation == wire.Failed:
 			return fmt.Sprintf("the data of job %s failed validation", j.ID)
 		case j.Status == wire.Done:
 			return fmt.Sprintf("job %s found too few answers to validate them", j.ID)
@@ -77,40 +82,41 @@ func (v *View) explainFeedingPipeline(w *Watch, f *wire.Feed) string {
 
 // explainValidated returns why the validated dataset of a regular run is not the current dataset.
 func (r *feedingRun) explainValidated() string {
-	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
+	if r.Loss.Answers > 0 {
 		return fmt.Sprintf("the data of job %s lacks answers that are served (answers: %d, students: %d): run the job with the right file, or deploy that job's version",
-			r.data.Job, loss.Answers, loss.Students)
+			r.Data.Job, r.Loss.Answers, r.Loss.Students)
 	}
-	if r.isServed() || r.data.HasOnlyAttempts() {
+	if r.IsServed() || r.Data.HasOnlyAttempts() {
 		return ""
 	}
-	return fmt.Sprintf("the data of job %s has not replaced the current dataset: run pipeline %s again", r.data.Job, r.feed.Pipeline)
+	return fmt.Sprintf("the data of job %s has not replaced the current dataset: run pipeline %s again", r.Data.Job, r.Feed.Pipeline)
 }
 
 // explainOtherPipeline returns why the dataset of the newest version is not served, if the feeding pipeline did not make it
 // in a regular run. Otherwise it returns "".
 func (v *View) explainOtherPipeline(f *wire.Feed) string {
-	newest, ok := v.VersionNamed(nil, f.Model, wire.Latest)
-	if !ok {
-		return ""
-	}
-	j, ok := v.Job(nil, newest.Job)
+	j, ok := v.newestVersionJob(f.Model)
 	if !ok {
 		return ""
 	}
 	r := v.feedingRunOf(j)
-	if r == nil || !r.data.Guest || !r.isNewer() || r.isServed() || r.data.HasOnlyAttempts() {
+	if r == nil || !r.Data.Guest || !r.IsNewer() || r.IsServed() || r.Data.HasOnlyAttempts() {
 		return ""
 	}
 	return fmt.Sprintf("job %s is not a regular run of pipeline %s, and %s", j.ID, f.Pipeline, r.explainGuest())
 }
 
 func (r *feedingRun) explainGuest() string {
-	if r.keepsAnswers() {
+	isRenamed := r.Continuing && r.Regular && r.Scheduled
+	switch {
+	case r.Loss.Answers > 0 && !r.KeepsAnswers():
+		return fmt.Sprintf("lacks answers that are served (answers: %d, students: %d)", r.Loss.Answers, r.Loss.Students)
+	case r.MayTakeOver():
+		return "its pipeline has not taken over yet: run that pipeline again"
+	case isRenamed && r.FeederScheduled:
+		return fmt.Sprintf(`both have a schedule: after a rename, run "cohort schedule delete %s"`, r.Feed.Pipeline)
+	case r.KeepsAnswers():
 		return "its version has not taken all traffic"
-	}
-	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
-		return fmt.Sprintf("lacks answers that are served (answers: %d, students: %d)", loss.Answers, loss.Students)
 	}
 	return "its answers could not be compared with the current dataset, which may have another mask key"
 }
