@@ -1,6 +1,10 @@
 package jobfile
 
 import (
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 
 	"cohort/dataplane/settings"
@@ -14,12 +18,13 @@ func checkSASL(d *decoder, s *settings.SASL) {
 	const path = "source.kafka.sasl"
 	known := saslMechanisms()
 	if s.Mechanism == "" {
-		if *s != (settings.SASL{}) {
+		if !reflect.ValueOf(*s).IsZero() {
 			d.errorAt(path+".mechanism", "is missing; known: %s", strings.Join(known, ", "))
 		}
 		return
 	}
 	d.oneOf(path+".mechanism", s.Mechanism, known...)
+	checkSASLExtensions(d, s)
 	needs := map[string]bool{"user": true, "password": true}
 	switch s.Mechanism {
 	case settings.SASLOAuth:
@@ -32,6 +37,30 @@ func checkSASL(d *decoder, s *settings.SASL) {
 			d.checkReference(full, key.value)
 		} else if key.value != "" {
 			d.errorAt(full, "does not apply to the mechanism %s: remove it", s.Mechanism)
+		}
+	}
+}
+
+// The syntax of extensions is from RFC 7628, section 3.1.
+var (
+	extensionName  = regexp.MustCompile(`^[A-Za-z]+$`)
+	extensionValue = regexp.MustCompile(`^[ -~]+$`)
+)
+
+func checkSASLExtensions(d *decoder, s *settings.SASL) {
+	const path = "source.kafka.sasl.extensions"
+	if len(s.Extensions) > 0 && s.Mechanism != settings.SASLOAuth {
+		d.errorAt(path, "does not apply to the mechanism %s: remove it", s.Mechanism)
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Extensions)) {
+		switch full := path + "." + name; {
+		case name == "auth":
+			d.errorAt(full, "is reserved for the token: use source.kafka.sasl.token")
+		case !extensionName.MatchString(name):
+			d.errorAt(full, "is not a valid name: use only letters, as in logicalCluster")
+		case !extensionValue.MatchString(s.Extensions[name]):
+			d.errorAt(full, "needs a value of printable ASCII characters")
 		}
 	}
 }

@@ -54,6 +54,9 @@ type SASL struct {
 	Password string `yaml:"password" json:"password,omitempty"`
 	// Token is a secret reference to the token for `oauthbearer`. The worker reads it again for each new connection.
 	Token string `yaml:"token,omitempty" json:"token,omitempty"`
+	// Extensions has the SASL extensions that `oauthbearer` sends with the token, such as Confluent Cloud's
+	// `{logicalCluster: lkc-ab123, identityPoolId: pool-cd45}`. The values are plain text, and must not be secrets.
+	Extensions map[string]string `yaml:"extensions,omitempty" json:"extensions,omitempty"`
 }
 
 // Registry names the schema registry with which the values of Kafka topics were written.

@@ -75,7 +75,7 @@ func (k *Source) loginRefusal() error {
 	text := "the user or password in source.kafka.sasl is wrong"
 	switch k.login.Mechanism {
 	case settings.SASLOAuth:
-		text = "the token of source.kafka.sasl.token is not valid, or has expired"
+		text = "the token of source.kafka.sasl.token is not valid or has expired, or source.kafka.sasl.extensions is missing or wrong"
 	case settings.SASLAWS:
 		text = "the AWS credentials of this worker have expired, or are not authorized to connect to this cluster (kafka-cluster:Connect)"
 	}

@@ -51,7 +51,7 @@ func loadTLS(s settings.TLS) (*tls.Config, error) {
 func openLogin(s settings.SASL) (sasl.Mechanism, error) {
 	switch s.Mechanism {
 	case settings.SASLOAuth:
-		return tokenLogin(s.Token)
+		return tokenLogin(s.Token, s.Extensions)
 	case settings.SASLAWS:
 		return awsLogin()
 	}
@@ -79,14 +79,14 @@ func openLogin(s settings.SASL) (sasl.Mechanism, error) {
 
 // tokenLogin returns a bearer token mechanism (RFC 7628). It reads the token for each new connection, because tokens
 // expire and their files are rewritten.
-func tokenLogin(ref string) (sasl.Mechanism, error) {
+func tokenLogin(ref string, extensions map[string]string) (sasl.Mechanism, error) {
 	const key = "source.kafka.sasl.token"
 	if _, err := secret.ResolveSetting(key, ref); err != nil {
 		return nil, err
 	}
 	return oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 		token, err := secret.ResolveSetting(key, ref)
-		return oauth.Auth{Token: token}, err
+		return oauth.Auth{Token: token, Extensions: extensions}, err
 	}), nil
 }
 

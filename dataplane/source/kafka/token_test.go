@@ -67,6 +67,17 @@ func TestKafka_RereadsTokenForEachConnection(t *testing.T) {
 	kafkatest.Refused(t, err, "source.kafka.sasl.token", "no such file")
 }
 
+func TestKafka_SendsTokenExtensions(t *testing.T) {
+	t.Parallel()
+	const want = "n,,\x01auth=Bearer token\x01identityPoolId=pool-b\x01logicalCluster=lkc-a\x01\x01"
+	b := loginBroker(t, "", func(login string) bool { return login == want })
+	spec := settings.Kafka{Brokers: b.Brokers, Topics: []string{"a"}}
+	spec.SASL = settings.SASL{Mechanism: "oauthbearer", Token: secretFile(t, "token")}
+	kafkatest.Says(t, Outage(t, spec, "token"), "source.kafka.sasl.extensions")
+	spec.SASL.Extensions = map[string]string{"logicalCluster": "lkc-a", "identityPoolId": "pool-b"}
+	kafkatest.Plan(t, kafkatest.Open(t, spec), nil)
+}
+
 // The test sets all AWS settings, so that the SDK does not look any up.
 func TestKafka_AuthenticatesWithAWSCredentials(t *testing.T) {
 	for name, value := range map[string]string{
