@@ -24,7 +24,8 @@ func contents() (parts []string, topics [][]string) {
 	return []string{"Tutorials", "How-to guides", "Reference", "Concepts"}, [][]string{
 		{"quickstart", "own-data", "new-course", "cluster"},
 		{
-			"data", "columns", "datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
+			"data", "columns", "kafka",
+			"datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
 			"operations", "retention", "capacity", "memory", "backup", "upgrades", "older-upgrades", "early-upgrades",
 			"monitoring", "erasure", "bad-export", "troubleshooting",

@@ -287,6 +287,8 @@ type Assignment struct {
 	Previous string `json:"previous,omitempty"`
 	// Stored is set only for an extract stage that reads a source, from feature level 24.
 	Stored *StoredExtraction `json:"stored,omitempty"`
+	// Cron is the cron expression of the schedule with the job's name. It is set only for an extract stage, from feature level 26.
+	Cron string `json:"cron,omitempty"`
 	// LossCheck is set only for a validate stage, from feature level 25.
 	LossCheck *LossCheck `json:"loss_check,omitempty"`
 	// Production identifies the training data of the production version, with which an evaluate stage compares its

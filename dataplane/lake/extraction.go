@@ -72,6 +72,8 @@ type Extraction struct {
 	StudentSites *dataplane.StudentSites `json:"student_sites,omitempty"`
 	// Gap is the number of records that expired before this or an earlier extraction could read them.
 	Gap int64 `json:"gap,omitempty"`
+	// UnacceptedGap is the part of Gap that no run with source.accept_gap has followed. Validation fails unless it is 0.
+	UnacceptedGap int64 `json:"unaccepted_gap,omitempty"`
 	// Retained is the number of stored answers that this extraction's reread kept, because the source lacked them.
 	Retained int64 `json:"retained,omitempty"`
 }

@@ -83,11 +83,12 @@ func expiredRecords(t *testing.T, broker *servers.Kafka) {
 	admin.Retain(t, topic, 0, 454)
 	admin.Retain(t, topic, 1, 453)
 	p.expectFailure("7 records expired unread", file)
-	p.expectCounts(answerCounts{Events: 993, Read: 93, Gap: 7}, file, "source.accept_gap=true")
+	admin.Retain(t, topic, 0, 500) // the failed run has stored these records
+	p.expectCounts(answerCounts{Events: 993, Gap: 7}, file, "source.accept_gap=true")
 	p.expectCounts(answerCounts{Events: 993, Gap: 7}, file)
 	send(1000, 1400)
 	p.expectCounts(answerCounts{Events: 1393, Read: 400, Gap: 7}, file)
-	p.expectCounts(answerCounts{Events: 493, Read: 493, Lost: 900}, file, "fresh=true")
+	p.expectCounts(answerCounts{Events: 447, Read: 447, Lost: 946}, file, "fresh=true")
 }
 
 func TestInteropSources_KeepAnswersOfPrunedTable(t *testing.T) {

@@ -29,7 +29,7 @@ import (
 type Source interface {
 	// Plan returns a plan for all rows of the source that earlier plans have not covered. The argument last is the
 	// previous extraction's plan, or nil for a first extraction. If there are no new rows, Plan returns (last, false,
-	// nil).
+	// nil), except with Cluster.RecordsGaps.
 	Plan(ctx context.Context, last json.RawMessage) (plan json.RawMessage, more bool, err error)
 	// Read passes to r exactly the rows that plan covers and the previous plan did not. If any of them are gone or have
 	// changed, it returns an *InputError that names them. Records that Kafka has compacted away are an exception.
@@ -58,6 +58,8 @@ type Resumer interface {
 type GapCounter interface {
 	// Gap returns the number of expired records that a plan skips.
 	Gap(plan json.RawMessage) (int64, error)
+	// WarnOfRetention returns warnings if records expire in less than twice the interval between two reads.
+	WarnOfRetention(ctx context.Context, interval time.Duration) []string
 }
 
 // A FileSource is a Source whose files may be deleted or replaced after they were read.
@@ -72,6 +74,8 @@ type FileSource interface {
 type Cluster struct {
 	Blobs    lake.Blobs
 	Attempts Sealer // nil if this worker cannot read the attempt log
+	// RecordsGaps and ReadsChanges set the fields of kafka.Source. They need feature level 26.
+	RecordsGaps, ReadsChanges bool
 	// Course selects the attempts that are read from the log.
 	Course dataplane.CourseFilter
 	// Earlier selects the plan format that releases below feature level 5 can read. Such plans do not list skipped
@@ -99,6 +103,8 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 		k, err := kafka.Open(s.Kafka) //nolint:contextcheck // it only reads settings
 		if err == nil {
 			k.AcceptGap = s.AcceptGap
+			k.RecordsGaps = c.RecordsGaps
+			k.ReadsChanges = c.ReadsChanges
 		}
 		return opened(k, err)
 	case "postgres":

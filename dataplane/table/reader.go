@@ -93,6 +93,9 @@ func (r *Reader) RejectMalformed(at string, fault *schema.Fault) error {
 // Tombstone is the reason reported for skipping a Kafka record without a value.
 const Tombstone = "tombstone"
 
+// DeleteEvent is the reason reported for skipping a change topic's record of a deleted row or a truncated table.
+const DeleteEvent = "delete event"
+
 // SkipRow counts a row that is left out without looking at its values, such as a Kafka tombstone.
 func (r *Reader) SkipRow(reason string, at func() string) {
 	r.countRow()

@@ -172,6 +172,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 		return x.readFile(ctx)
 	}
 	src, err := source.Open(ctx, x.source, source.Cluster{
+		RecordsGaps: x.recordsGaps(), ReadsChanges: x.a.Level >= featurelevel.UniformSources,
 		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.ignoresFileOrder, Redactor: x.redactor, Mapper: x.read.Mapper,
 		WatchValues: x.a.Stage.CodeLevel() >= featurelevel.CheckedExports, BeforeAttempt: x.joiner.noteAttempt,
 		RowsMayChange: rowsMayChange(x.source, x.a.Level),
@@ -194,6 +195,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 	if err := x.detectCompactDates(ctx, src, plan); err != nil {
 		return err
 	}
+	x.warnOfRetention(ctx, src)
 	if plan.Base != "" {
 		if err := x.continueFrom(ctx, src, plan); err != nil {
 			return err
@@ -262,12 +264,9 @@ func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *l
 		return err
 	}
 	if s, ok := src.(source.PauseChecker); ok {
-		x.warnings = s.WarnOfPause(ctx, time.UnixMilli(plan.At).Sub(time.UnixMilli(b.At)))
+		x.warnings = append(x.warnings, s.WarnOfPause(ctx, time.UnixMilli(plan.At).Sub(time.UnixMilli(b.At)))...)
 	}
-	x.made.Gap = b.Gap + plan.Gap
-	if plan.Gap > 0 {
-		x.warnings = append(x.warnings, fmt.Sprintf("accepted a gap: %d records expired before they were read", plan.Gap))
-	}
+	x.recordGap(b, plan)
 	if plan.Rereads {
 		return x.retainMissing(ctx, src, plan, b)
 	}

@@ -72,7 +72,7 @@ func (e *sourceEdit) run(ctx context.Context) (r wire.TaskResult, err error) {
 		}
 		return e.env.Commit(ctx, plan)
 	}
-	r, err = runExtractAndCompareRules(ctx, env, a, e.mode, e.leader)
+	r, err = e.extractReadable(ctx, env, a)
 	if err != nil || r.Skip != "" {
 		return r, err
 	}

@@ -22,7 +22,7 @@ const (
 
 // Advice in the errors of a run that cannot keep the stored answers by itself.
 const (
-	acceptGapAdvice = "To keep the stored answers and add what the source has now, run the job once with --set source.accept_gap=true"
+	acceptGapAdvice = wire.AdviceAfterChangedSource
 	freshAdvice     = "To keep only what the job reads from the source now, run the job once with --set fresh=true"
 )
 
@@ -117,7 +117,10 @@ func (x *extractor) planAfterBase(ctx context.Context, src source.Source, p *lak
 		}
 		return true, planReread(ctx, src, p, last.Source) // a new file may be the correction of the withdrawn file
 	}
-	return hasNew, nil
+	if hasNew {
+		return true, nil
+	}
+	return x.acceptsRecordedGap(ctx)
 }
 
 // planReread makes a plan cover the whole source. last is the source's previous plan, or nil.

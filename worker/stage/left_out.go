@@ -45,9 +45,13 @@ func omittedRows(dropped []lake.Count, rejected int64, first *lake.Reject) (all 
 
 // warnOfTombstones returns a warning if a Kafka topic has had tombstones. Tombstones are not applied to the dataset,
 // for two reasons. A tombstone may come from the routine cleanup of a table rather than a withdrawn answer, and
-// datasets do not keep the records' keys.
+// datasets do not keep the records' keys. A change topic sends a tombstone after each delete event, and gets one warning for both.
 func warnOfTombstones(dropped []lake.Count) []string {
-	for _, d := range dropped {
+	for _, d := range dropped { // sorted by reason, so delete events come first
+		if d.Reason == table.DeleteEvent {
+			return []string{fmt.Sprintf("%d Kafka records are delete events. The dataset keeps the answers of the deleted rows. "+
+				`To erase a student, run "cohort student forget"`, d.Rows)}
+		}
 		if d.Reason == table.Tombstone {
 			return []string{fmt.Sprintf("%d Kafka records are tombstones, which do not remove answers from the dataset. The answers that they "+
 				"delete are still included if they were read before Kafka compacted the topic. To remove these answers, run the job "+

@@ -103,6 +103,9 @@ func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *vali
 
 func (v *validation) run(ctx context.Context) (r wire.TaskResult, err error) {
 	a := v.a
+	if err := refuseUnacceptedGap(v.extraction); err != nil {
+		return r, err
+	}
 	r.Outputs = v.out
 	report, profile, err := v.checkEvents(ctx)
 	if err != nil {

@@ -240,6 +240,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	if j, ok := v.Job(nil, task.Job); ok {
 		a.At = j.At
 		a.Priority = j.Priority
+		a.Cron = v.extractionCron(j, s)
 	}
 
 	// Last is the read plan of the previous run in the stage's series. A fresh run does not build on it.

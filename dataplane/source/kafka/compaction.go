@@ -10,12 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// WarnOfPause returns a warning for each topic whose compaction may have removed a tombstone during a pause between two reads. A
-// topic whose configuration cannot be read gets no warning, because reading records does not require that permission.
+// WarnOfPause returns a warning for each topic whose compaction may have removed a tombstone during a pause between two reads.
 func (k *Source) WarnOfPause(ctx context.Context, pause time.Duration) (warnings []string) {
-	ctx, cancel := context.WithTimeout(ctx, k.timeout)
-	defer cancel()
-	configs, _ := k.admin.DescribeTopicConfigs(ctx, k.topics...)
+	configs := k.topicConfigs(ctx)
 	for _, topic := range k.topics {
 		config, err := configs.On(topic, nil)
 		if err != nil || !strings.Contains(configValue(config, "cleanup.policy"), "compact") {
@@ -31,6 +28,14 @@ func (k *Source) WarnOfPause(ctx context.Context, pause time.Duration) (warnings
 			topic, time.Duration(retention)*time.Millisecond, pause.Round(time.Second)))
 	}
 	return warnings
+}
+
+// topicConfigs returns the configurations that can be read. It ignores errors, because reading records does not require that permission.
+func (k *Source) topicConfigs(ctx context.Context) kadm.ResourceConfigs {
+	ctx, cancel := context.WithTimeout(ctx, k.timeout)
+	defer cancel()
+	configs, _ := k.admin.DescribeTopicConfigs(ctx, k.topics...)
+	return configs
 }
 
 func configValue(topic kadm.ResourceConfig, key string) string {

@@ -33,6 +33,11 @@ import (
 type Source struct {
 	// AcceptGap makes Plan skip the offsets that retention has deleted before they were read, instead of failing.
 	AcceptGap bool
+	// RecordsGaps is true if the caller keeps a record of each Gap. Plan then skips deleted offsets, as with AcceptGap. It also
+	// returns the current offsets if there is nothing new, so that the next gap can be measured from every extraction.
+	RecordsGaps bool
+	// ReadsChanges makes new plans skip delete events, and reject single records whose schema is not supported.
+	ReadsChanges bool
 
 	brokers []string
 	client  *kgo.Client

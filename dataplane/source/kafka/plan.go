@@ -23,6 +23,8 @@ import (
 // equal bytes.
 type kafkaPlan struct {
 	Topics []kafkaTopic `json:"topics"`
+	// ReadsChanges is Source.ReadsChanges. The plan keeps it, so that a reproduction reads the same events.
+	ReadsChanges bool `json:"reads_changes,omitempty"`
 }
 
 type kafkaTopic struct {
@@ -113,17 +115,18 @@ func (k *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 		return nil, false, err
 	}
 	next, more, err := nextKafkaPlan(before, current)
-	if err == nil && !k.AcceptGap {
+	if err == nil && !k.AcceptGap && !k.RecordsGaps {
 		err = next.refuseGap()
 	}
 	if err == nil {
 		err = k.checkLogs(ctx, before.spansOf(k.topics))
 	}
-	if err != nil || !more {
+	if err != nil || (!more && !k.RecordsGaps) {
 		return last, false, err
 	}
+	next.ReadsChanges = k.ReadsChanges
 	raw, err := json.Marshal(next)
-	return raw, true, err
+	return raw, more, err
 }
 
 // nextKafkaPlan returns the plan that follows the previous plan, given the current offsets of the topics. Topics

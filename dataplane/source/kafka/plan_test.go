@@ -48,3 +48,20 @@ func TestPlan_CountsAcceptedGapOnce(t *testing.T) {
 		t.Errorf("after the gap: got new records %t and error %v, want neither", more, err)
 	}
 }
+
+func TestPlan_MeasuresRecordedGapFromEmptyPlan(t *testing.T) {
+	t.Parallel()
+	b := kafkatest.NewBroker(t)
+	b.Create(t, "a", 1)
+	s := b.Open(t, "a")
+	s.RecordsGaps = true
+	empty, more, err := s.Plan(t.Context(), nil)
+	if more || err != nil {
+		t.Fatalf("got new records %t and error %v, want neither", more, err)
+	}
+	b.Send(t, "a", 0, kafkatest.Attempts(0, 5)...)
+	b.Retain(t, "a", 0, 2)
+	if gap, err := s.Gap(kafkatest.Plan(t, s, empty)); gap != 2 || err != nil {
+		t.Errorf("got a gap of %d and error %v, want 2", gap, err)
+	}
+}

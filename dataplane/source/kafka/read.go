@@ -54,6 +54,9 @@ func (k *Source) Read(ctx context.Context, plan json.RawMessage, r *table.Reader
 	names := r.Columns()
 	defer r.NameColumns(names)
 	readers := k.valueReaders(names, spans, r)
+	for _, v := range readers {
+		v.readsChanges = p.ReadsChanges
+	}
 	if k.registry != nil && !r.Rules.Before(schema.TimeRules) {
 		k.registry.options = append(localTimes(), avroOptions()...)
 	}
@@ -99,6 +102,8 @@ func passRows(s span, in <-chan kafkaChunk, r *table.Reader) error {
 			switch {
 			case row.tombstone:
 				r.SkipRow(table.Tombstone, at)
+			case row.fault != nil && row.fault.Text == table.DeleteEvent:
+				r.SkipRow(table.DeleteEvent, at)
 			case row.fault != nil:
 				err = r.RejectUnlessFiltered(at, row.fault, &row.values, row.isKnown)
 			default:
@@ -128,7 +133,7 @@ func (k *Source) checkSpans(ctx context.Context, spans []span) error {
 		return err
 	}
 	at := map[string]span{}
-	for _, s := range (kafkaPlan{current}).spans() {
+	for _, s := range (kafkaPlan{Topics: current}).spans() {
 		at[s.place()] = s
 	}
 	for _, s := range spans {

@@ -35,10 +35,11 @@ type schemaRegistry struct {
 
 // valueSchema describes how to read the values that use one schema.
 type valueSchema struct {
-	avro    *avro.Schema
-	json    string        // text of a JSON Schema
-	fault   *schema.Fault // if set, each record with this schema is rejected with this fault
-	refusal string        // if set, the whole read fails with this message
+	avro  *avro.Schema
+	json  string        // text of a JSON Schema
+	fault *schema.Fault // if set, each record with this schema is rejected with this fault
+
+	isUnsupported bool // the fault fails the whole read of a plan without ReadsChanges
 }
 
 // openRegistry returns the registry of a job file. It does not connect yet.
@@ -111,6 +112,9 @@ func (r *schemaRegistry) request(ctx context.Context, id schemaID) (valueSchema,
 	if isNoSchema(err) {
 		return invalidSchema("the value names schema %s, which the registry does not have", id), nil
 	}
+	if err != nil && strings.Contains(err.Error(), "unknown schema type") { // the client has no type for this error
+		return unsupportedSchema(id, "of a custom type"), nil
+	}
 	if err != nil {
 		return valueSchema{}, err
 	}
@@ -120,7 +124,7 @@ func (r *schemaRegistry) request(ctx context.Context, id schemaID) (valueSchema,
 	case sr.TypeJSON:
 		return valueSchema{json: schema.Schema}, nil
 	case sr.TypeProtobuf:
-		return valueSchema{refusal: "its values are Protobuf, which is not supported: write them as Avro, JSON Schema or JSON, for example to a second topic"}, nil
+		return unsupportedSchema(id, "Protobuf"), nil
 	}
 	return invalidSchema("schema %s of the registry is neither Avro nor JSON Schema", id), nil
 }
@@ -143,6 +147,12 @@ func (r *schemaRegistry) parseAvro(ctx context.Context, id schemaID, schema sr.S
 // invalidSchema returns a schema that rejects every value with the given message.
 func invalidSchema(format string, args ...any) valueSchema {
 	return valueSchema{fault: &schema.Fault{Text: fmt.Sprintf(format, args...)}}
+}
+
+func unsupportedSchema(id schemaID, kind string) valueSchema {
+	s := invalidSchema("schema %s of the registry is %s, which is not supported: write the answers as Avro, JSON Schema or JSON", id, kind)
+	s.isUnsupported = true
+	return s
 }
 
 // parseReferences adds all schemas that s references to cache. done holds the references that were already added. A

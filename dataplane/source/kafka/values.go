@@ -27,6 +27,8 @@ type valueReader struct {
 	parts    []schema.Field           // the columns that come from the key, timestamp or headers
 	registry *schemaRegistry          // nil if no registry is configured
 	rules    schema.Rules
+
+	readsChanges bool // see Source.ReadsChanges
 }
 
 // valueReaders returns a reader for each topic in spans. names holds the columns from data.columns. Below feature level
@@ -99,6 +101,8 @@ const registryHeader = 5
 // readValue extracts the columns from a value that is plain JSON or begins with a schema ID.
 func (v *valueReader) readValue(ctx context.Context, value []byte, out *schema.Values) (*schema.Fault, error) {
 	switch {
+	case v.readsChanges && isJSONDeletion(value):
+		return &schema.Fault{Text: table.DeleteEvent}, nil
 	case len(value) == 0 || value[0] != 0:
 		return v.fields.Values(string(value), out), nil
 	case v.registry == nil:
@@ -121,10 +125,12 @@ func (v *valueReader) readBySchema(ctx context.Context, id schemaID, value []byt
 	switch {
 	case err != nil:
 		return nil, err
+	case s.isUnsupported && !v.readsChanges:
+		return nil, &dataplane.InputError{File: "kafka " + v.topic, Text: s.fault.Text}
 	case s.fault != nil:
 		return s.fault, nil
-	case s.refusal != "":
-		return nil, &dataplane.InputError{File: "kafka " + v.topic, Text: s.refusal}
+	case v.readsChanges && s.isDeletion(value):
+		return &schema.Fault{Text: table.DeleteEvent}, nil
 	case s.avro != nil:
 		return avroValues(v.inValue, s.avro, value, out), nil
 	case v.rules.Before(schema.CheckedRules):
