@@ -2,7 +2,6 @@ package jobfile
 
 import (
 	"maps"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,7 +17,7 @@ func checkSASL(d *decoder, s *settings.SASL) {
 	const path = "source.kafka.sasl"
 	known := saslMechanisms()
 	if s.Mechanism == "" {
-		if !reflect.ValueOf(*s).IsZero() {
+		if *s != (settings.SASL{}) {
 			d.errorAt(path+".mechanism", "is missing; known: %s", strings.Join(known, ", "))
 		}
 		return
@@ -49,17 +48,18 @@ var (
 
 func checkSASLExtensions(d *decoder, s *settings.SASL) {
 	const path = "source.kafka.sasl.extensions"
-	if len(s.Extensions) > 0 && s.Mechanism != settings.SASLOAuth {
+	extensions := s.Extensions.All()
+	if len(extensions) > 0 && s.Mechanism != settings.SASLOAuth {
 		d.errorAt(path, "does not apply to the mechanism %s: remove it", s.Mechanism)
 		return
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Extensions)) {
+	for _, name := range slices.Sorted(maps.Keys(extensions)) {
 		switch full := path + "." + name; {
 		case name == "auth":
 			d.errorAt(full, "is reserved for the token: use source.kafka.sasl.token")
 		case !extensionName.MatchString(name):
 			d.errorAt(full, "is not a valid name: use only letters, as in logicalCluster")
-		case !extensionValue.MatchString(s.Extensions[name]):
+		case !extensionValue.MatchString(extensions[name]):
 			d.errorAt(full, "needs a value of printable ASCII characters")
 		}
 	}

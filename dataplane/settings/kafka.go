@@ -56,7 +56,18 @@ type SASL struct {
 	Token string `yaml:"token,omitempty" json:"token,omitempty"`
 	// Extensions has the SASL extensions that `oauthbearer` sends with the token, such as Confluent Cloud's
 	// `{logicalCluster: lkc-ab123, identityPoolId: pool-cd45}`. The values are plain text, and must not be secrets.
-	Extensions map[string]string `yaml:"extensions,omitempty" json:"extensions,omitempty"`
+	Extensions *SASLExtensions `yaml:"extensions,omitempty" json:"extensions,omitempty"`
+}
+
+// SASLExtensions maps names to values. SASL has a pointer to it, so that programs can compare SASL values with ==.
+type SASLExtensions map[string]string
+
+// All returns the extensions. e may be nil.
+func (e *SASLExtensions) All() map[string]string {
+	if e == nil {
+		return nil
+	}
+	return *e
 }
 
 // Registry names the schema registry with which the values of Kafka topics were written.

@@ -128,7 +128,7 @@ func (e *sourceEdit) rereadForOtherRevisions(ctx context.Context) error {
 		return err
 	}
 	mayBeRevised := base.Rules >= extractVersionAt(featurelevel.LocalTimes) // see importer.isUncorrected
-	if mayBeRevised && base.RevisedBy != revisionColumn(e.current, e.a.Level) {
+	if mayBeRevised && base.RevisedBy != revisionColumn(e.current, e.a.Stage.CodeLevel()) {
 		e.mode = readAgain
 	}
 	return nil

@@ -26,7 +26,7 @@ func (x *extractor) chooseRevisions(ctx context.Context, s wire.ExtractSettings)
 	if x.fixedColumns || x.isUncorrected() || readsCleaned(x.a) {
 		return nil
 	}
-	x.made.RevisedBy = revisionColumn(s, x.a.Level)
+	x.made.RevisedBy = revisionColumn(s, x.a.Stage.CodeLevel())
 	if x.in["recorded"] != "" {
 		recorded, err := lake.ReadExtraction(ctx, x.env.Blobs, x.in["recorded"])
 		if err != nil {

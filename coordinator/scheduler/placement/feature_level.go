@@ -63,7 +63,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{spec.Train.BatchScaling != "", featurelevel.LargeBatches, "train.batch_scaling requires"},
 		{len(rules) > 0, featurelevel.ReliablePredictions, firstRule + " requires"},
 		{spec.Source.AcceptGap, featurelevel.KeptAnswers, "source.accept_gap requires"},
-		{len(spec.Source.Kafka.SASL.Extensions) > 0, featurelevel.UniformSources, "source.kafka.sasl.extensions requires"},
+		{spec.Source.Kafka.SASL.Extensions != nil, featurelevel.UniformSources, "source.kafka.sasl.extensions requires"},
 		{spec.Split.By != "", featurelevel.TimeSplits, "split.by: time requires"},
 		{spec.Split.TestFrom != "", featurelevel.CheckedSplits, "a date in split.test requires"},
 		{spec.Split.TrainWindow != "", featurelevel.TrainingWindows, "split.train_window requires"},

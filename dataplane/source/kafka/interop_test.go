@@ -257,7 +257,7 @@ func kafkaToken(t *testing.T, server *servers.Kafka) {
 	}
 	spec := settings.Kafka{Brokers: []string{server.SASL}, Topics: []string{"token"}, SASL: settings.SASL{
 		Mechanism: "oauthbearer", Token: secretFile(t, token(time.Now().Add(time.Hour))),
-		Extensions: map[string]string{"logicalCluster": "lkc-a", "identityPoolId": "pool-b"},
+		Extensions: &settings.SASLExtensions{"logicalCluster": "lkc-a", "identityPoolId": "pool-b"},
 	}}
 	s := kafkatest.Open(t, spec)
 	if d := cmp.Diff(kafkatest.Answers(0, 3), kafkatest.Read(t, s, kafkatest.Plan(t, s, nil)).Events); d != "" {

@@ -51,7 +51,7 @@ func loadTLS(s settings.TLS) (*tls.Config, error) {
 func openLogin(s settings.SASL) (sasl.Mechanism, error) {
 	switch s.Mechanism {
 	case settings.SASLOAuth:
-		return tokenLogin(s.Token, s.Extensions)
+		return tokenLogin(s.Token, s.Extensions.All())
 	case settings.SASLAWS:
 		return awsLogin()
 	}

@@ -74,7 +74,7 @@ func TestKafka_SendsTokenExtensions(t *testing.T) {
 	spec := settings.Kafka{Brokers: b.Brokers, Topics: []string{"a"}}
 	spec.SASL = settings.SASL{Mechanism: "oauthbearer", Token: secretFile(t, "token")}
 	kafkatest.Says(t, Outage(t, spec, "token"), "source.kafka.sasl.extensions")
-	spec.SASL.Extensions = map[string]string{"logicalCluster": "lkc-a", "identityPoolId": "pool-b"}
+	spec.SASL.Extensions = &settings.SASLExtensions{"logicalCluster": "lkc-a", "identityPoolId": "pool-b"}
 	kafkatest.Plan(t, kafkatest.Open(t, spec), nil)
 }
 
