@@ -40,7 +40,10 @@ export function Stages({ job }: { job: Job }) {
         ]}
       />
       {stages.some((s) => isEstimate(s.usage)) && (
-        <p class="dim">~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not reported its usage.</p>
+        <p class="dim">
+          ~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not
+          reported its usage.
+        </p>
       )}
       {(job.stages_left_out ?? 0) > 0 && (
         <p class="dim">
