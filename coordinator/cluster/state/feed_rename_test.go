@@ -56,6 +56,9 @@ func (l *log) completeFedStage(r fedRun, stage string) wire.Assignment {
 	if a.LossCheck != nil {
 		result.Loss = &wire.CountedLoss{LossBasis: a.LossCheck.LossBasis, LostHistory: wire.LostHistory{Answers: r.lost}}
 	}
+	if a.Level < featurelevel.RenamedPipelines {
+		result.Result = settingsOf(l.t, map[string]any{"validation": map[string]any{"lost": result.Loss}})
+	}
 	l.must(wire.CmdTaskResult, result)
 	return a
 }
