@@ -5,7 +5,7 @@ package jobfile
 const (
 	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. A backfill or
 	// an experiment does not make up for a failed regular run. For a job without a
-	// schedule, the alert lasts at most 24 hours. It does not fire if the data failed validation, or if the model only
+	// schedule, the alert lasts at most 24 hours. It does not fire if the data failed a gate, or if the model only
 	// failed to improve on the production model.
 	//
 	// Read `cohort job logs JOB`, fix the cause, and run `cohort job retry JOB`.

@@ -45,7 +45,7 @@ func (s *school) benchmark(c *courseLedger, choice int) error {
 	return err
 }
 
-func (s *school) awaitBenchmark(_ context.Context, id string, _ sizing.Size) error {
+func (s *school) awaitBenchmark(_ context.Context, id string, _ sizing.Size) (hadOutage bool, err error) {
 	s.settle()
 	v := s.view()
 	for _, stage := range v.Stages(nil, id) {
@@ -55,9 +55,9 @@ func (s *school) awaitBenchmark(_ context.Context, id string, _ sizing.Size) err
 		}
 	}
 	if j, _ := v.Job(nil, id); j.Status != wire.Done {
-		return fmt.Errorf("%w: job %s is %s", errAbandoned, id, j.Status)
+		return false, fmt.Errorf("%w: job %s is %s", errAbandoned, id, j.Status)
 	}
-	return nil
+	return false, nil
 }
 
 // describeProduction lists the records that a benchmark must not change. It omits what a rollout changes over time.

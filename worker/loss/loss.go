@@ -74,6 +74,8 @@ type Counter struct {
 	Erased func(context.Context) (dataplane.Forgotten, error)
 	// Ignores selects the events that do not count. It may be nil.
 	Ignores func(*dataplane.Event) bool
+	// Moves returns the answers that corrections have given to other students, which are not lost. It may be nil.
+	Moves func() (lake.Moves, error)
 }
 
 // CountPart returns the answers in part k of the old dataset that the new dataset lacks.
@@ -110,6 +112,14 @@ func (a *Accumulator) AddStudent(ctx context.Context, before, after []dataplane.
 	a.before = a.appendAnswers(a.before[:0], before)
 	a.after = a.appendAnswers(a.after[:0], after)
 	lost := countLost(a.before, a.after)
+	if lost > 0 && a.counter.Moves != nil {
+		moves, err := a.counter.Moves()
+		if err != nil {
+			return err
+		}
+		a.before = a.appendAnswers(a.before[:0], moves.Remove(slices.Clone(before)))
+		lost = countLost(a.before, a.after)
+	}
 	if lost == 0 {
 		return nil
 	}

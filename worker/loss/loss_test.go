@@ -140,3 +140,15 @@ func TestCounter_ReportsAMissingPart(t *testing.T) {
 		t.Errorf("got %+v, want IsGone", got)
 	}
 }
+
+func TestAccumulator_IgnoresMovedAnswers(t *testing.T) {
+	moves := func() (lake.Moves, error) { return lake.Moves{From: map[string][]string{"a": {"moved"}}}, nil }
+	a := loss.Counter{Moves: moves}.NewAccumulator("mask")
+	before := []dataplane.Event{{Student: "a", ID: "moved", Time: 1}, {Student: "a", ID: "lost", Time: 2}}
+	if err := a.AddStudent(t.Context(), before, nil); err != nil {
+		t.Fatal(err)
+	}
+	if got := a.Lost.Answers; got != 1 {
+		t.Errorf("lost answers = %d, want 1", got)
+	}
+}

@@ -132,7 +132,7 @@ func (x *extractor) readStored(ctx context.Context, from *lake.Extraction, add f
 	}
 	r := &storedReviser{rules: x.rulesForStored(from), mask: m.Mask, erased: x.mask.Forgotten}
 	if r.rules.AsOldest && from.Moved > 0 { // without their revisions, both students would keep these answers
-		if r.rules.Moves, err = x.findMoves(ctx, m); err != nil {
+		if r.rules.Moves, err = findMoves(ctx, x.env, m); err != nil {
 			return err
 		}
 	}

@@ -38,8 +38,8 @@ func (x *extractor) chooseRevisions(ctx context.Context, s wire.ExtractSettings)
 	return nil
 }
 
-// reviseRecords turns the records that were read into the events of the dataset. For a source, it first stores the records with
-// their revisions, so that the next extraction can continue.
+// reviseRecords turns the records that were read into the events of the dataset. It also stores the records with their
+// revisions, if the next extraction or the validation needs them.
 func (x *extractor) reviseRecords(ctx context.Context) error {
 	if !x.events.Revises || !x.hasEvents() {
 		return nil
@@ -55,7 +55,7 @@ func (x *extractor) reviseRecords(ctx context.Context) error {
 	}
 	x.events = revised
 	x.made.Moved = x.revised.moved
-	if x.source.Kind != "" {
+	if x.source.Kind != "" || x.made.Moved > 0 {
 		_, x.made.Written, err = lake.WriteDataset(ctx, x.env.Blobs, records, x.mask.Fingerprint())
 	}
 	return err
@@ -72,7 +72,7 @@ func (x *extractor) reviseIncrement(ctx context.Context) error {
 		return err
 	}
 	x.made.Written = id
-	moves, err := x.findMoves(ctx, records)
+	moves, err := findMoves(ctx, x.env, records)
 	if err != nil {
 		return fmt.Errorf("compare the IDs of all students: %w", err)
 	}
@@ -85,13 +85,6 @@ func (x *extractor) reviseIncrement(ctx context.Context) error {
 	rules := storedRules{Missing: x.s.Columns.Missing, Moves: moves}
 	u.request = updateRequest{Stored: records, Rules: rules, added: x.events.NewWithoutRevisions()}
 	return u.writeParts(ctx, nil)
-}
-
-func (x *extractor) findMoves(ctx context.Context, records *lake.Manifest) (lake.Moves, error) {
-	x.env.Progress(wire.Progress{Message: "looking for answers that have moved to another student"})
-	owners := lake.NewOwners(x.env.TempDir)
-	defer owners.Close()
-	return owners.FindStoredMoves(ctx, x.env.Blobs, records)
 }
 
 // checkLostSkills returns an error if the revisions take skills from many answers, and the user has not accepted that.

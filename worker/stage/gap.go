@@ -48,7 +48,8 @@ func refuseUnacceptedGap(e *lake.Extraction) error {
 	if e.UnacceptedGap == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("%d records expired unread, because the topic's retention deleted them. %s", e.UnacceptedGap, wire.AdviceAfterGap)
+	text := fmt.Sprintf("%d records expired unread, because the topic's retention deleted them. The other records are stored. %s",
+		e.UnacceptedGap, wire.AdviceAfterGap)
 	return &dataplane.InputError{File: "kafka", Text: text}
 }
 

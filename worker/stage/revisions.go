@@ -9,6 +9,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
+	"cohort/worker/task"
 )
 
 const (
@@ -41,6 +42,13 @@ func (i *importer) applyRevisions(ctx context.Context, records *lake.Events) (*l
 		RevisionCounts: r.Counts, moved: r.Moves.Answers, refused: r.Moves.Refused, vacated: r.Vacated, events: int64(records.Len()),
 	}
 	return r.Events, nil
+}
+
+// findMoves searches a dataset with revisions; see lake.Extraction.Written.
+func findMoves(ctx context.Context, env task.Env, records *lake.Manifest) (lake.Moves, error) {
+	owners := lake.NewOwners(env.TempDir)
+	defer owners.Close()
+	return owners.FindStoredMoves(ctx, env.Blobs, records)
 }
 
 // changed returns the number of answers that have other skills, another outcome or another student.

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/worker/loss"
 	"cohort/worker/team/teamtest"
 )
 
@@ -180,7 +181,7 @@ func TestRevisions_WarnOnlyOfRowsThatFollowAtOnce(t *testing.T) {
 	t.Parallel()
 	p := newRevisedSeries(t, "lake", "updated")
 	for want, records := range map[bool][]record{
-		true:  withSecondSkill(week(1), 1),
+		true:  withSecondSkill(week(1), 1000),
 		false: slices.Concat(mistagged(week(1)), resent(week(1))),
 	} {
 		r, err := p.readFile(stagekind.Import, records)
@@ -215,6 +216,9 @@ func TestRevisions_CountChangesInAnyTeamAndAreNotDuplicates(t *testing.T) {
 	}
 	p.mustSucceed(p.runPipeline())
 	p.expectEvents(p.accepted, snapshot)
+	if p.accepted.Outputs[loss.NoteFile] == "" {
+		t.Error("the validation has counted the moved answer as lost")
+	}
 }
 
 func TestRevisions_SurviveRereadAfterTheirRecordsExpired(t *testing.T) {

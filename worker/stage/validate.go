@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -45,6 +46,8 @@ type validator struct {
 	extraction *lake.Extraction // the extraction to check
 	extracted  *lake.Manifest   // its dataset
 	bounds     quality.Bounds   // the time range of the events that this run may use
+
+	moves func() (lake.Moves, error) // calls findMoves at most once
 
 	checking   *team.Pass[checkRequest, checkedPart]
 	resampling *team.Pass[quality.Bootstrap, []quality.Replicate]
@@ -88,6 +91,7 @@ func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *vali
 		return nil, err
 	}
 	v.bounds = quality.Bounds{From: v.s.From, To: v.s.To}
+	v.moves = sync.OnceValues(func() (lake.Moves, error) { return v.findMoves(ctx) })
 	v.checking = &team.Pass[checkRequest, checkedPart]{
 		Env: env, Name: "checking", BytesPerEvent: loss.BytesPerEvent, Compute: v.checkPart,
 	}
@@ -156,7 +160,8 @@ func (v *validation) gateError(report *quality.Report, job string) error {
 		text += ". If these rows are other events, such as logins, select the answers with data.filter, as in [{column: type, keep: [answer]}]"
 	}
 	if v.a.Stage.CodeLevel() >= featurelevel.ChangingCourses && report.FailedDrift() {
-		text += fmt.Sprintf(`. Fix the source or correct the attempts (see "cohort docs monitoring"), or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
+		text += `. Fix the source or correct the attempts (see "cohort docs monitoring" and "cohort docs corrections")`
+		text += fmt.Sprintf(`, or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
 	}
 	return &GateError{text}
 }
