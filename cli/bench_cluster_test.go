@@ -44,7 +44,7 @@ func TestBenchCluster_ReportsTimesOfItsJobsAndLeavesOnlyJobs(t *testing.T) {
 			t.Errorf("%s list: got %+v, want an empty list", list, got)
 		}
 	}
-	if plan := cohort(t, "", env, "job", "plan", file); plan.code != 0 || strings.Contains(plan.out, wire.BenchmarkSuffix) {
+	if plan := cohort(t, "", env, "job", "plan", file); plan.code != 1 || strings.Contains(plan.out, wire.BenchmarkSuffix) {
 		t.Errorf("got the plan %+v, want a plan that takes nothing from the benchmark", plan)
 	}
 }

@@ -85,7 +85,7 @@ func TestManual_YAMLBlocksParse(t *testing.T) {
 			if !strings.Contains(text, "name: ") || strings.HasPrefix(text, "stages:") {
 				text = "name: x\nkind: pipeline\n" + text
 			}
-			if !strings.Contains(text, "\ndata:") {
+			if !strings.Contains(text, "\ndata:") && !strings.Contains(text, "\nsource:") {
 				text += "data: {events: e.csv}\n"
 			}
 			if _, err := jobfile.ParseSpec(p.Name, []byte(text)); err != nil {

@@ -31,7 +31,7 @@ func withLimitedCourse(t *testing.T, test func(t *testing.T, s limitedCourse)) {
 
 // limitedPipeline returns a job file of the course.
 func limitedPipeline(keep, seed int) string {
-	return fmt.Sprintf(coursePipeline, liveCourse, seed, true, "", false, keep)
+	return fmt.Sprintf(coursePipeline, liveCourse, seed, true, "", false, keep, liveCourse)
 }
 
 func (s limitedCourse) schedule(spec string) {
