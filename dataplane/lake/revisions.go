@@ -71,7 +71,7 @@ func insertByTime(rows, added []arrivedEvent) []arrivedEvent {
 	slices.SortFunc(added, func(a, b arrivedEvent) int { return cmp.Compare(a.Time, b.Time) })
 	unmoved := len(rows)
 	rows = append(rows, added...)
-	for k := len(added) - 1; k >= 0; k-- {
+	for k := range slices.Backward(added) {
 		for ; unmoved > 0 && rows[unmoved-1].Time > added[k].Time; unmoved-- {
 			rows[unmoved+k] = rows[unmoved-1]
 		}

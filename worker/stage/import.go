@@ -130,7 +130,6 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	if err != nil {
 		return r, err
 	}
-	repeats = append(repeats, i.revised.leftOut()...)
 	written := describeWritten(events, m, id)
 	retries, err := i.checkHistories(ctx, written.students, false)
 	if err != nil {
@@ -154,8 +153,10 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	r.Result, err = encodeResult("dataset", importResult{
 		ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: stats.Rows, Dropped: stats.Dropped,
 		ReadAs: read.Forms(), From: formatTimestamp(i.from), To: formatTimestamp(i.to), Answers: found.Answers, Right: float64(found.Right) / float64(found.Answers),
-		Corrected: i.revised.changed(),
-		LeftOut:   slices.Concat(omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.implausibleTimes, repeats), Warnings: warnings,
+		Corrected: i.revised.changed(), Warnings: warnings,
+		LeftOut: slices.Concat(
+			omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.implausibleTimes, repeats, i.revised.leftOut(),
+		),
 	})
 	env.Logger.Info("imported", "file", s.File, "rows", stats.Rows, "events", m.Events, "students", m.Students,
 		"skills", len(m.Skills), "dataset", id)

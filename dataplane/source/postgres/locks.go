@@ -61,14 +61,15 @@ func (s *pgSession) listTables(ctx context.Context) (tables []string, isStale bo
 	if err := s.forEachRow(ctx, "SELECT FROM "+s.target.from+" LIMIT 0", nil, discardRow); err != nil {
 		return nil, false, err
 	}
-	add := func(row [][]byte) error {
-		if string(row[1]) == "t" {
-			tables = append(tables, string(row[0]))
-		}
-		isStale = isStale || string(row[2]) == "t"
-		return nil
-	}
-	refusal, err := s.try(ctx, func() error { return s.forEachRow(ctx, pgListLocks, nil, add) })
+	refusal, err := s.try(ctx, func() error {
+		return s.forEachRow(ctx, pgListLocks, nil, func(row [][]byte) error {
+			if string(row[1]) == "t" {
+				tables = append(tables, string(row[0]))
+			}
+			isStale = isStale || string(row[2]) == "t"
+			return nil
+		})
+	})
 	if refusal != nil && s.p.spec.Table != "" { // an administrator may have revoked the access to pg_locks
 		tables = []string{s.target.name}
 	}
