@@ -20,7 +20,7 @@ func (b Benchmark) listConcurrent(ctx context.Context, j wire.JobView, running [
 	}
 	seen := map[string]bool{j.ID: true}
 	for _, listed := range slices.Concat(newest, running) {
-		if seen[listed.ID] || !overlaps(j, listed.Submitted, listed.Ended) {
+		if seen[listed.ID] || !overlapsJob(j, listed.Submitted, listed.Ended) {
 			continue
 		}
 		seen[listed.ID] = true
@@ -36,8 +36,8 @@ func (b Benchmark) listConcurrent(ctx context.Context, j wire.JobView, running [
 	return others, nil
 }
 
-// overlaps reports whether a period overlaps the time of a finished job. end is 0 for a period that has not ended.
-func overlaps(j wire.JobView, start, end int64) bool {
+// overlapsJob reports whether a period overlaps the time of a finished job. end is 0 for a period that has not ended.
+func overlapsJob(j wire.JobView, start, end int64) bool {
 	return start < j.Ended && (end == 0 || end > j.Submitted)
 }
 
@@ -61,7 +61,7 @@ func findDisturbances(j wire.JobView, size Size, others []wire.JobView) (found [
 
 // workedDuring reports whether a stage of another job has used a core while j ran.
 func workedDuring(j wire.JobView, s wire.StageView) bool {
-	return s.Resources.Cores > 0 && slices.ContainsFunc(s.Ran, func(span [2]int64) bool { return overlaps(j, span[0], span[1]) })
+	return s.Resources.Cores > 0 && slices.ContainsFunc(s.Ran, func(span [2]int64) bool { return overlapsJob(j, span[0], span[1]) })
 }
 
 // wasInterrupted reports whether a task of a finished stage has had to leave a worker.

@@ -105,7 +105,7 @@ func (r *Report) summarize(isBF16 bool) {
 		r.Runs[k].Speedup = float64(max(r.Runs[0].MS, 1)) / float64(max(r.Runs[k].MS, 1))
 	}
 	r.EqualWeights, r.WeightsNote = compareWeights(r.Runs, isBF16)
-	r.Recommendation = recommend(r.Runs)
+	r.Recommendation = recommendSize(r.Runs)
 }
 
 // compareWeights returns the values of Report.EqualWeights and Report.WeightsNote.
@@ -125,8 +125,8 @@ func compareWeights(runs []Run, isBF16 bool) (areEqual bool, note string) {
 	return note == "", note
 }
 
-// recommend chooses among runs that are in the order of ChooseSizes.
-func recommend(runs []Run) *Recommendation {
+// recommendSize chooses among runs that are in the order of ChooseSizes.
+func recommendSize(runs []Run) *Recommendation {
 	fastest := slices.MinFunc(runs, func(a, b Run) int { return cmp.Compare(a.MS, b.MS) })
 	isFastEnough := func(run Run) bool { return 100*(run.MS-fastest.MS) <= minSavingPercent*run.MS }
 	k := slices.IndexFunc(runs, isFastEnough)

@@ -6,7 +6,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestRecommend_ChoosesSmallestSizeThatIsNearlyFastest(t *testing.T) {
+func TestRecommendSize_ChoosesSmallestSizeThatIsNearlyFastest(t *testing.T) {
 	for name, c := range map[string]struct {
 		times []int64 // for 1, 2, 4, … workers
 		want  int
@@ -22,7 +22,7 @@ func TestRecommend_ChoosesSmallestSizeThatIsNearlyFastest(t *testing.T) {
 			for k, ms := range c.times {
 				runs = append(runs, Run{Size: Size{Workers: 1 << k}, MS: ms})
 			}
-			if got := recommend(runs); got.Workers != c.want {
+			if got := recommendSize(runs); got.Workers != c.want {
 				t.Errorf("recommendation = %q, want %d workers", got.Text, c.want)
 			}
 		})
