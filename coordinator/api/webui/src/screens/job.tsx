@@ -121,20 +121,14 @@ function Overview({ job }: { job: Job }) {
       <Result job={job} />
       <MasteryTarget result={job.result} />
       {job.kind === 'features' && <JobFeatures result={job.result} />}
-      <div class="halves">
-        <div class="column">
-          <Stages job={job} />
-          {job.training && !job.ended_ms && <Members training={job.training} />}
-        </div>
-        {hasTraining(job) && (
-          <div class="column">
-            <section>
-              <h2>Training</h2>
-              <TrainingCurves job={job} />
-            </section>
-          </div>
-        )}
-      </div>
+      <Stages job={job} />
+      {job.training && !job.ended_ms && <Members training={job.training} />}
+      {hasTraining(job) && (
+        <section>
+          <h2>Training</h2>
+          <TrainingCurves job={job} />
+        </section>
+      )}
       <JobData job={job} checks={report.value?.checks} />
       {report.error && report.error.code !== 'not_found' && <p class="fault">{report.error.message}</p>}
       {report.value && <TestedSkills report={report.value} />}
