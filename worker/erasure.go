@@ -33,6 +33,13 @@ func openCacheEraser(dir string) *cacheEraser {
 	return &cacheEraser{dir: dir, followed: followed}
 }
 
+// lastErasure returns the erasure for which the cache was last emptied.
+func (e *cacheEraser) lastErasure() uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.followed
+}
+
 // begin reports whether the caller should apply the erasure. If it returns true, the caller must call end.
 func (e *cacheEraser) begin(erasure uint64) bool {
 	e.mu.Lock()
@@ -86,7 +93,9 @@ func (n *Node) followErasure(ctx context.Context, erasure uint64, lost []*runnin
 		}
 		err := n.eraser.clear(erasure)
 		n.eraser.end(erasure, err)
-		if err != nil && ctx.Err() == nil {
+		if err == nil {
+			n.renewSoon() // the renewal reports the empty cache
+		} else if ctx.Err() == nil {
 			n.log.Warn("the cache may still contain data of erased students; retrying", "error", err)
 		}
 	})

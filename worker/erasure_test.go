@@ -45,7 +45,10 @@ func TestErasure_EmptiesCacheExactlyOnce(t *testing.T) {
 		c.assign("job/idle/0", stagekind.Idle, jobfile.Service, "")
 		c.await(t, "a lease", func() bool { return len(c.renewed) == 1 })
 		c.update(func() { c.erased = 7 })
-		c.await(t, "an empty cache", func() bool { return !cached() })
+		c.await(t, "the report of an empty cache", func() bool { return c.cacheErased == 7 })
+		if cached() {
+			t.Error("the worker reported an empty cache before emptying it")
+		}
 		fill()
 		delay(time.Minute)
 		if !cached() {

@@ -50,6 +50,7 @@ type cluster struct {
 	lost          []wire.TokenOf
 	gone          bool
 	erased        uint64        // identifies the latest erasure of students; Renew returns it
+	cacheErased   uint64        // the erasure that the last renewal reported
 	refuse        *wire.Error   // if set, Result rejects results with this error
 	gpuUse        []wire.GPUUse // from the last renewal
 	renewed       map[wire.TokenOf]time.Time
@@ -183,6 +184,7 @@ func (c *cluster) Renew(ctx context.Context, _ string, r wire.RenewRequest) (wir
 		return wire.RenewReply{}, err
 	}
 	c.gpuUse = r.GPUUse
+	c.cacheErased = *r.Erased
 	reply := wire.RenewReply{Erased: c.erased, Gone: c.gone || r.Session != c.sessions[len(c.sessions)-1]}
 	for _, t := range r.Tasks {
 		if a, ok := c.assignments[t.Task]; !ok || a.Task.Token != t.Token {

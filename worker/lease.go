@@ -118,7 +118,7 @@ func (n *Node) leaseDuration() time.Duration {
 // stops the tasks that the coordinator has revoked, and applies any new erasure to the cache.
 func (n *Node) renewOnce(ctx context.Context, session string) (gone bool, err error) {
 	tasks := n.activeTasks()
-	r := wire.RenewRequest{Session: session, GPUUse: n.gpuMeter.Use()}
+	r := wire.RenewRequest{Session: session, GPUUse: n.gpuMeter.Use(), Erased: new(n.eraser.lastErasure())}
 	if use, known := n.machine.Use(); known {
 		use.Disk, use.DiskFree = machine.DiskOf(n.cfg.DataDir)
 		r.Machine = (*wire.MachineUse)(&use)

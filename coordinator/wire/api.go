@@ -264,6 +264,8 @@ type RenewRequest struct {
 	Tasks   []TokenOf   `json:"tasks"`
 	Machine *MachineUse `json:"machine,omitempty"`
 	GPUUse  []GPUUse    `json:"gpu_use,omitempty"` // in the order of the node's GPUs
+	// Erased is the latest value of RenewReply.Erased for which the node has emptied its cache. Older releases omit it.
+	Erased *uint64 `json:"erased,omitempty"`
 }
 
 // RenewReply lists the assignments that the node no longer holds.

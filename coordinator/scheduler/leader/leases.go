@@ -24,7 +24,8 @@ type Leases struct {
 	expired    map[string]string    // session whose lease has expired, by node
 	gossipDead map[string]bool      // nodes that gossip has declared dead
 	usage      map[string]workerUsage
-	checked    time.Time // time of the last call of extendAfterPause; zero after a reset
+	caches     map[string]*uint64 // the last wire.RenewRequest.Erased, by node; it stays true after a reset
+	checked    time.Time          // time of the last call of extendAfterPause; zero after a reset
 }
 
 func newLeases(c *consensus.Node, s *state.Store, length time.Duration) *Leases {
@@ -36,11 +37,9 @@ func newLeases(c *consensus.Node, s *state.Store, length time.Duration) *Leases 
 		expired:    map[string]string{},
 		gossipDead: map[string]bool{},
 		usage:      map[string]workerUsage{},
+		caches:     map[string]*uint64{},
 	}
 }
-
-// SetErased sets the latest student erasure that workers must carry out; see wire.RenewReply.
-func (l *Leases) SetErased(through uint64) { l.erased.Store(through) }
 
 // Length returns how long a lease lasts after a renewal.
 func (l *Leases) Length() time.Duration { return l.length }
@@ -104,6 +103,7 @@ func (l *Leases) Renew(ctx context.Context, id string, r wire.RenewRequest) (wir
 		return wire.RenewReply{Gone: true}, nil
 	}
 	l.recordUsage(id, r)
+	l.recordCache(id, r)
 
 	reply := wire.RenewReply{Lost: []wire.TokenOf{}, Level: v.Level(), Erased: l.erased.Load()}
 	for _, held := range r.Tasks {
