@@ -2,10 +2,14 @@ package coordinator
 
 import (
 	"context"
+	"time"
 
 	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/ops/blobrefs"
 	"cohort/coordinator/ops/metrics/machine"
+	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/sleep"
 )
 
 // openBlobs sets up the blob store. It is either a store that all coordinators share (Config.Blobs) or a replicated
@@ -16,10 +20,38 @@ func (n *Node) openBlobs() {
 		return
 	}
 	n.replica = blobs.New(blobs.Config{
-		ID: n.cfg.ID, Own: n.cfg.Own, Members: n.blobHolders, Logger: n.core.Log,
+		ID: n.cfg.ID, Own: n.cfg.Own, Members: n.blobHolders, Leftovers: leftoverList{n}, Logger: n.core.Log,
 		IsErased: func(hash string) bool { return n.core.State.Read().IsErased(hash) },
 	})
 	n.core.Blobs = n.replica
+}
+
+// leftoverList implements blobs.Leftovers.
+type leftoverList struct{ node *Node }
+
+func (l leftoverList) Has(hash string) bool { return l.node.core.State.Read().IsLeftover(hash) }
+
+func (l leftoverList) Referenced(ctx context.Context) (map[string]bool, error) {
+	all, err := blobrefs.List(ctx, l.node.core.State.Read(), l.node.replica.Get)
+	referenced := map[string]bool{}
+	for _, b := range all {
+		referenced[b.Hash] = true
+	}
+	return referenced, err
+}
+
+func (l leftoverList) Update(ctx context.Context, c wire.UpdateLeftovers) error {
+	return l.node.members.ClientFor(l.node.cfg.HTTPAddr).UpdateLeftovers(ctx, c)
+}
+
+// copyBlobs keeps copying the blobs that this coordinator is missing. It first waits for the state, which says what must not be copied.
+func (n *Node) copyBlobs(ctx context.Context) {
+	for !n.consensus.CaughtUp() {
+		if !sleep.For(ctx, 100*time.Millisecond) {
+			return
+		}
+	}
+	n.replica.Run(ctx)
 }
 
 // blobHolders returns the cluster's coordinators, each with access to its blob store.

@@ -57,8 +57,6 @@ type erasureDisk struct {
 	retention *retention.Service
 }
 
-func (d erasureDisk) BeginCleanup(through uint64) { d.node.leader.SetErased(through) }
-
 func (d erasureDisk) Compacted() uint64 { return d.node.consensus.Compacted() }
 
 func (d erasureDisk) ReportClean(ctx context.Context, cleaned wire.CleanedDisk) error {
@@ -71,7 +69,6 @@ func (d erasureDisk) CleanupSteps() []erasure.CleanupStep {
 		d.eraseStreamedShards,
 		d.eraseJobLogLines,
 		inOrder(d.checkRejoinFinished, d.eraseRejoinAttempts),
-		inOrder(d.checkRejoinFinished, d.removeLeftoverBlobs),
 		inOrder(d.checkRejoinFinished, d.checkAuditCaughtUp, d.compactRaftLog),
 	}
 }
@@ -95,7 +92,7 @@ func (d erasureDisk) checkRejoinFinished(context.Context, *state.View, uint64) e
 	return nil
 }
 
-func (d erasureDisk) removeLeftoverBlobs(ctx context.Context, v *state.View, _ uint64) error {
+func (d erasureDisk) RemoveLeftovers(ctx context.Context, v *state.View) error {
 	return d.retention.RemoveLeftovers(ctx, v)
 }
 

@@ -67,7 +67,7 @@ func (n *Node) openServices() {
 		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Attempts: erasureLog{n}, Disk: erasureDisk{n, kept},
-			ItemSums: questions, Members: erasureMembers{n.consensus}, Runs: tracked,
+			ItemSums: questions, Members: erasureMembers{n.consensus}, Workers: n.leader, Runs: tracked,
 		}).Named("erasure"),
 		backup.New(backup.Config{
 			Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,
@@ -102,7 +102,7 @@ func (n *Node) openOptionalServices() {
 		n.services = append(n.services, service.Service{Name: "history", Lead: []func(context.Context){past.MaintainIndexes}})
 	}
 	if n.replica != nil {
-		n.services = append(n.services, service.Service{Name: "blobs", Run: []func(context.Context){n.replica.Run}})
+		n.services = append(n.services, service.Service{Name: "blobs", Run: []func(context.Context){n.copyBlobs}})
 	}
 	if n.cfg.Keys != nil {
 		n.services = append(n.services, service.Service{Name: "encryption", Run: []func(context.Context){n.cfg.Keys.Run, n.encryptOldBlobs}})

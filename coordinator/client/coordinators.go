@@ -85,6 +85,12 @@ func (c *Client) NoteCleanedDisk(ctx context.Context, d wire.CleanedDisk) error 
 	return err
 }
 
+// UpdateLeftovers changes the list of unreferenced blobs that may contain erased students.
+func (c *Client) UpdateLeftovers(ctx context.Context, u wire.UpdateLeftovers) error {
+	_, err := c.do(ctx, http.MethodPost, "/v1/coordinators/leftovers", u, nil)
+	return err
+}
+
 // Copies accesses the blobs that one coordinator stores locally.
 type Copies struct{ Blobs }
 

@@ -36,6 +36,7 @@ type ErasureCertificate struct {
 	Lost []LostFile `json:"lost,omitempty"`
 	// MLflowUnsearched reports that the records and artifacts of MLflow's clients could not be searched.
 	MLflowUnsearched bool `json:"mlflow_unsearched,omitempty"`
+	ErasureRemains
 	// Exports are the files of scores, predictions, answers and features that left the cluster and may contain the student.
 	Exports []Export `json:"exports,omitempty"`
 }
@@ -152,7 +153,12 @@ func (c *ErasureCertificate) IsOf(student string) bool { return HashStudent(c.Sa
 func (c *ErasureCertificate) Describe() string {
 	day := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
 	var b strings.Builder
-	fmt.Fprintf(&b, "Erasure of the student with this id was requested on %s. Since %s, none of the data that the cluster uses contains anything about the student.", day(c.Requested), day(c.Erased))
+	fmt.Fprintf(&b, "Erasure of the student with this id was requested on %s.", day(c.Requested))
+	fmt.Fprintf(&b, " Since %s, none of the data that the cluster uses contains anything about the student", day(c.Erased))
+	if len(c.Kept)+len(c.Unsearched) > 0 {
+		b.WriteString(", except possibly the files that this certificate lists")
+	}
+	b.WriteString(".")
 	switch {
 	case len(c.Models) > 0:
 	case len(c.Unsearched) > 0 || c.MLflowUnsearched:
@@ -187,6 +193,7 @@ func (c *ErasureCertificate) Describe() string {
 	if len(c.Lost) > 0 {
 		fmt.Fprintf(&b, " Lost files that could not be searched (listed as lost): %d.", len(c.Lost))
 	}
+	b.WriteString(c.describeRemains())
 	if c.MLflowUnsearched {
 		b.WriteString(" The runs and artifacts of MLflow's clients could not be searched, and are still stored." +
 			" The cluster does not serve them until their journal is restored and the student is erased from it.")

@@ -214,5 +214,8 @@ type RemainingData struct {
 type CleanedDisk struct {
 	Coordinator string `json:"coordinator"`
 	Through     uint64 `json:"through"`
+	// Leftovers is the Raft index of the newest leftover that the coordinator has looked for; see UpdateLeftovers. The report is
+	// ignored if the list has a newer entry.
+	Leftovers uint64 `json:"leftovers,omitempty"`
 	Meta
 }

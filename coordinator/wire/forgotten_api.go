@@ -45,8 +45,11 @@ type ForgottenReply struct {
 	Students []*ForgottenStudent `json:"students"`
 	// Waiting lists unfinished jobs that read the students' data. That data is erased after the jobs end.
 	Waiting []string `json:"waiting"`
-	// Disks lists the coordinators whose disks may still hold the students' data.
+	// Disks lists the coordinators and running workers whose disks may still hold the students' data.
 	Disks []string `json:"disks"`
+	// AbsentWorkers lists the workers that cannot report an empty cache, because they are down or run an older release. A worker
+	// empties its cache when it returns.
+	AbsentWorkers []string `json:"absent_workers,omitempty"`
 	// Models lists the model versions whose weights must be deleted before an erasure can be certified.
 	Models []BlockingVersion `json:"models"`
 	// Blocked is the error that stopped the last erasure pass, such as a lost blob that has not been written off.

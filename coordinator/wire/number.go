@@ -99,6 +99,7 @@ const (
 	CmdReinstateBlob Number = 166
 
 	CmdDropErasureLookups Number = 180
+	CmdUpdateLeftovers    Number = 185
 
 	CmdRecordDownload Number = 190
 
@@ -201,6 +202,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdReinstateBlob: {featurelevel.Safeguards, "reinstate_blob", "$hash"},
 
 	CmdDropErasureLookups: {featurelevel.Scale, "drop_erasure_lookups", ""},
+	CmdUpdateLeftovers:    {featurelevel.CompleteErasure, "update_leftovers", ""},
 
 	CmdRecordDownload: {featurelevel.BatchScores, "record_download", "$job $content"},
 

@@ -62,8 +62,9 @@ type Config struct {
 	Members func() []Member
 	// IsErased reports whether a blob contains data of an erased student. It may be nil. The store neither serves such
 	// a blob nor accepts it from a client or another coordinator.
-	IsErased func(hash string) bool
-	Logger   *slog.Logger
+	IsErased  func(hash string) bool
+	Leftovers Leftovers // may be nil
+	Logger    *slog.Logger
 }
 
 // Store is the replicated store, seen from one coordinator. Its methods may be called from several
@@ -106,6 +107,7 @@ func (s *Store) Put(ctx context.Context, r io.Reader) (hash string, size int64, 
 	if err := s.replicate(ctx, hash); err != nil {
 		return "", 0, err
 	}
+	s.liftLeftover(ctx, hash)
 	return hash, size, nil
 }
 
@@ -188,6 +190,7 @@ func (s *Store) Has(ctx context.Context, hash string) (bool, error) {
 		return false, nil
 	}
 	if err == nil {
+		s.liftLeftover(ctx, hash)
 		err = s.replicate(ctx, hash)
 	}
 	return err == nil, err
@@ -239,6 +242,9 @@ func (s *Store) copyFrom(ctx context.Context, c Copies, hash string) error {
 	}
 	defer r.Close() //nolint:errcheck // read only
 	_, _, err = s.Own.Put(ctx, guard.wrap(r))
+	if err == nil {
+		s.relistLeftover(ctx, hash)
+	}
 	return err
 }
 

@@ -35,17 +35,18 @@ func (s *Store) Run(ctx context.Context) {
 }
 
 // Sync copies the blobs that are missing locally from the other coordinators. If it returns nil, this coordinator has
-// every blob that was acknowledged before the call, unless the blob was removed or its copies are corrupt. This holds
+// every blob that was acknowledged before the call, unless the blob was removed, is a leftover or has only corrupt copies. This holds
 // because Sync has compared the local store with a majority of the voters, and every acknowledged blob is on at least
 // one of them.
 func (s *Store) Sync(ctx context.Context) error {
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
 	t := s.newVotes()
+	isWanted := s.newCopyFilter(ctx)
 	for _, m := range t.others {
 		err := errNoAddress
 		if m.Copies != nil {
-			err = s.copyMissing(ctx, m)
+			err = s.copyMissing(ctx, m, isWanted)
 		}
 		t.count(response{m, true, err})
 	}
@@ -54,7 +55,7 @@ func (s *Store) Sync(ctx context.Context) error {
 
 // copyMissing copies the locally missing blobs from m. It lists only the prefixes whose digests differ, so two equal
 // stores exchange one small response regardless of how many blobs they have.
-func (s *Store) copyMissing(ctx context.Context, m Member) error {
+func (s *Store) copyMissing(ctx context.Context, m Member, isWanted copyFilter) error {
 	call, cancel := context.WithTimeout(ctx, stallTimeout)
 	defer cancel()
 	theirs, err := m.Copies.Digests(call)
@@ -62,13 +63,14 @@ func (s *Store) copyMissing(ctx context.Context, m Member) error {
 		return err
 	}
 	if err != nil { // m may run a release without digests
-		return s.copyListed(ctx, m, allPrefixes())
+		return s.copyListed(ctx, m, isWanted, allPrefixes())
 	}
 	own, err := s.Own.Digests()
 	if err != nil {
 		return err
 	}
-	return s.copyListed(ctx, m, slices.DeleteFunc(allPrefixes(), func(p string) bool { return theirs[p] == "" || theirs[p] == own[p] }))
+	differing := slices.DeleteFunc(allPrefixes(), func(p string) bool { return theirs[p] == "" || theirs[p] == own[p] })
+	return s.copyListed(ctx, m, isWanted, differing)
 }
 
 // allPrefixes returns the two-digit prefixes of hashes in ascending order.
@@ -81,7 +83,7 @@ func allPrefixes() []string {
 }
 
 // copyListed lists m's blobs with the given prefixes and copies the missing blobs. The prefixes must be sorted.
-func (s *Store) copyListed(ctx context.Context, m Member, prefixes []string) error {
+func (s *Store) copyListed(ctx context.Context, m Member, isWanted copyFilter, prefixes []string) error {
 	for after := ""; len(prefixes) > 0; {
 		call, cancel := context.WithTimeout(ctx, stallTimeout)
 		page, err := m.Copies.List(call, max(after, prefixes[0])) // a prefix sorts before all hashes that start with it
@@ -96,7 +98,7 @@ func (s *Store) copyListed(ctx context.Context, m Member, prefixes []string) err
 			if len(prefixes) == 0 || !strings.HasPrefix(after, prefixes[0]) {
 				continue
 			}
-			if err := s.copyOne(ctx, m, after); err != nil {
+			if err := s.copyOne(ctx, m, isWanted, after); err != nil {
 				return err
 			}
 		}
@@ -104,15 +106,18 @@ func (s *Store) copyListed(ctx context.Context, m Member, prefixes []string) err
 	return nil
 }
 
-// copyOne copies a blob from m, unless the blob exists locally, was recently removed here, or is erased. If m's copy is
+// copyOne copies a blob from m, unless the blob exists locally, was recently removed here, or is erased or unwanted. If m's copy is
 // corrupt, copyOne skips it with a warning. Returning an error would keep a new coordinator from ever catching up and
 // joining.
-func (s *Store) copyOne(ctx context.Context, m Member, hash string) error {
+func (s *Store) copyOne(ctx context.Context, m Member, isWanted copyFilter, hash string) error {
 	_, err := s.Own.Usage(hash) // Has would update the blob's time of last use
 	if err == nil || s.wasRemoved(hash) || s.IsErased(hash) {
 		return nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if wanted, err := isWanted(hash); !wanted {
 		return err
 	}
 	err = s.copyFrom(ctx, m.Copies, hash)

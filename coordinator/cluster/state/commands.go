@@ -88,6 +88,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdReinstateBlob: applyBody((*tx).reinstateBlob),
 
 	wire.CmdDropErasureLookups: applyBody((*tx).dropErasureLookups),
+	wire.CmdUpdateLeftovers:    applyBody((*tx).updateLeftovers),
 
 	wire.CmdRecordDownload: applyBody((*tx).recordDownload),
 

@@ -98,6 +98,10 @@ func (t *tx) noteCleanedDisk(c wire.CleanedDisk) (string, *wire.Error) {
 	if old != nil && old.Through >= c.Through {
 		return "", nil
 	}
+	if c.Leftovers < t.view().LeftoversThrough() {
+		return "", nil // the coordinator will see the new entries, and report again
+	}
+	c.Leftovers = 0
 	c.CreateIndex = t.index
 	c.ModifyIndex = t.index
 	t.put(tableCleanedDisks, &c)

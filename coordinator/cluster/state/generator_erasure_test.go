@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -95,7 +96,9 @@ func (g *generator) retrain() {
 // certifyErasure takes the last steps of an erasure.
 func (g *generator) certifyErasure() {
 	through := g.view().ErasedThrough()
-	g.propose(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: draw(g, "c1", "c2"), Through: through})
+	listed := g.view().LeftoversThrough()
+	g.propose(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: draw(g, "c1", "c2"), Through: through, Leftovers: listed})
+	g.propose(wire.CmdUpdateLeftovers, wire.UpdateLeftovers{Add: []string{fmt.Sprintf("%064x", through)}, DropThrough: listed})
 	g.propose(wire.CmdDropErasureLookups, wire.DropErasureLookups{Through: through})
 	if student := draw(g, g.view().ForgottenStudents(nil)...); student != nil {
 		g.propose(wire.CmdPutErasures, wire.PutErasures{Erasures: []wire.StudentErasure{{Student: student.ID, Erased: student.Erased}}})

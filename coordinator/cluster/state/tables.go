@@ -57,6 +57,7 @@ const (
 
 	tableLookups   = "erasure_lookups"
 	tableIrregular = "irregular_segments"
+	tableLeftovers = "leftovers"
 
 	tableExports = "exports"
 
@@ -144,6 +145,7 @@ func snapshotTables() []table {
 		newTable[deferredRuns](tableDeferredRuns, newIndex("id", true, func(d *deferredRuns) []byte { return textKey(d.Dataset) })),
 		newTable[wire.ErasureLookup](tableLookups, newIndex("id", true, func(l *wire.ErasureLookup) []byte { return textKey(l.ID) })),
 		newTable[irregularSegment](tableIrregular, newIndex("id", true, func(s *irregularSegment) []byte { return numberKey(s.First) })),
+		newTable[leftover](tableLeftovers, newIndex("id", true, func(l *leftover) []byte { return textKey(l.Hash) })),
 		newTable[exportRecord](tableExports, newIndex("id", true, exportKey)),
 		newTable[wire.CourseResolutions](tableResolutions,
 			newIndex("id", true, func(c *wire.CourseResolutions) []byte { return textKey(c.Course, c.Model) })),

@@ -35,8 +35,9 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 			return err
 		}
 	}
+	kept := findKeptFiles(v)
 	for _, f := range due {
-		signed, err := s.certify(ctx, v, f, current, unsearched)
+		signed, err := s.certify(ctx, v, f, current, unsearched, kept)
 		if err != nil {
 			return err
 		}
@@ -48,7 +49,7 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 
 // certify builds and signs a student's certificate. current caches the descriptions of versions, by model name.
 func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenStudent, current map[string]*wire.CurrentVersion,
-	unsearched []wire.UnsearchedFiles,
+	unsearched []wire.UnsearchedFiles, kept *keptFiles,
 ) (signed wire.SignedErasure, err error) {
 	c := wire.ErasureCertificate{
 		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
@@ -67,6 +68,10 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 		}
 		cleaned.Current = current[m.Name]
 		c.Models = append(c.Models, cleaned)
+	}
+	c.Kept = kept.listFor(f)
+	if err := s.nameUncleanNodes(ctx, f, &c.ErasureRemains); err != nil {
+		return signed, err
 	}
 	c.Statement = c.Describe()
 	return wire.SignErasure(c, s.Sign)

@@ -10,20 +10,20 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
 
 // Disk is the disk of this coordinator, from which erased students' data must be removed.
 type Disk interface {
-	// BeginCleanup is called at the start of each cleanup, with the Raft index of the latest erasure command.
-	BeginCleanup(through uint64)
 	// Compacted returns the index up to which the Raft log has been deleted.
 	Compacted() uint64
 	// CleanIndex removes the students whose erasure is complete in v from the attempt index.
 	CleanIndex(ctx context.Context, v *state.View) error
+	// RemoveLeftovers removes the unreferenced blobs that may contain erased students. It returns an error while any remains.
+	RemoveLeftovers(ctx context.Context, v *state.View) error
 	// CleanupSteps returns the same steps on every call. A step runs even if an earlier step has failed, so it must check its
-	// own preconditions. The last step compacts the Raft log. The steps need not clean the attempt index, or remove the blobs
-	// that the state lists as erased.
+	// own preconditions. The last step compacts the Raft log. The steps need not clean the attempt index, or remove blobs.
 	CleanupSteps() []CleanupStep
 	// ReportClean tells the leader that the disk is clean.
 	ReportClean(ctx context.Context, d wire.CleanedDisk) error
@@ -49,7 +49,7 @@ func (s *Service) cleanDisk(ctx context.Context) {
 		v := s.State.Read()
 		v.WatchErased(&change)
 		began := time.Now()
-		s.Disk.BeginCleanup(v.ErasedThrough())
+		s.Workers.SetErased(v.ErasedThrough())
 		end := s.metrics.begin(phaseDisk)
 		err := s.cleanOnce(ctx, v, &done)
 		end()
@@ -82,6 +82,7 @@ func (s *Service) removeFiles(v *state.View) error {
 type cleanedSteps struct {
 	through   uint64
 	succeeded map[int]bool // by the step's index
+	leftovers *uint64      // state.View.LeftoversThrough when the last leftover was removed; nil before that
 }
 
 // cleanOnce tries all cleanup work that remains, and reports the disk as clean if nothing has failed.
@@ -99,16 +100,17 @@ func (s *Service) cleanOnce(ctx context.Context, v *state.View, done *cleanedSte
 		return err
 	}
 	s.Log.Info("this disk no longer holds data of erased students", "through", through)
-	return s.Disk.ReportClean(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
+	return s.Disk.ReportClean(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through, Leftovers: v.LeftoversThrough()})
 }
 
-// runSteps cleans the attempt index, and runs the steps that have not succeeded yet. It returns all their errors.
+// runSteps removes the leftovers, cleans the attempt index, and runs the steps that have not succeeded yet. It returns all their errors.
 //
 // On a disk that was replaced after a report, only the uncompacted Raft log shows that work remains (see cleanedThrough).
 // The compaction then waits for the other steps.
 func (s *Service) runSteps(ctx context.Context, v *state.View, done *cleanedSteps) error {
 	isReplaced := s.Disk.Compacted() < cleanedThrough(v, s.ID, math.MaxUint64)
-	failures := s.cleanIndex(ctx, v)
+	leftoversErr := s.removeLeftovers(ctx, v, done)
+	failures := errors.Join(leftoversErr, s.cleanIndex(ctx, v))
 	steps := s.Disk.CleanupSteps()
 	for k, step := range steps {
 		isCompaction := k == len(steps)-1
@@ -121,6 +123,19 @@ func (s *Service) runSteps(ctx context.Context, v *state.View, done *cleanedStep
 		failures = errors.Join(failures, err)
 	}
 	return failures
+}
+
+// removeLeftovers calls Disk.RemoveLeftovers, unless that has succeeded since the list last grew.
+func (s *Service) removeLeftovers(ctx context.Context, v *state.View, done *cleanedSteps) error {
+	listed := v.LeftoversThrough()
+	if done.leftovers != nil && *done.leftovers >= listed {
+		return nil
+	}
+	if err := s.Disk.RemoveLeftovers(ctx, v); err != nil {
+		return err
+	}
+	done.leftovers = &listed
+	return nil
 }
 
 // cleanIndex calls Disk.CleanIndex, unless that has already succeeded for the erasures of v. It is safe for concurrent use.
@@ -187,4 +202,13 @@ func (s *Service) serveCleanedDisk(r *http.Request, d wire.CleanedDisk) (wire.Su
 		return wire.SubmitReply{}, err
 	}
 	return wire.SubmitReply{Index: out.Index}, nil
+}
+
+// serveLeftovers commits a coordinator's change of the list of leftovers.
+func (s *Service) serveLeftovers(r *http.Request, c wire.UpdateLeftovers) (wire.SubmitReply, error) {
+	if err := service.CheckLevel(s.State.Read(), wire.CmdUpdateLeftovers); err != nil {
+		return wire.SubmitReply{}, err
+	}
+	out, err := s.Commit(r.Context(), wire.CmdUpdateLeftovers, c)
+	return wire.SubmitReply{Index: out.Index}, err
 }

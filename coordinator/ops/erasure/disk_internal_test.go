@@ -31,10 +31,12 @@ func (*fakeDisk) Compacted() uint64 { return 0 }
 
 func (d *fakeDisk) CleanIndex(context.Context, *state.View) error { return d.run("index") }
 
+func (d *fakeDisk) RemoveLeftovers(context.Context, *state.View) error { return d.run("blobs") }
+
 func (d *fakeDisk) ReportClean(context.Context, wire.CleanedDisk) error { return d.run("report") }
 
 func (d *fakeDisk) CleanupSteps() (steps []CleanupStep) {
-	for _, name := range []string{"blobs", "shards", "compaction"} {
+	for _, name := range []string{"shards", "compaction"} {
 		steps = append(steps, func(context.Context, *state.View, uint64) error { return d.run(name) })
 	}
 	return steps

@@ -24,15 +24,10 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	r.Models = placement.BlockingVersions(v)
 	r.MLflowUnsearched = v.AwaitedSegment() != ""
 	through := v.ErasedThrough()
-	clean := map[string]bool{}
-	for _, d := range v.CleanedDisks() {
-		clean[d.Coordinator] = d.Through >= through
-	}
-	all, err := s.Members.IDs()
-	for _, id := range all {
-		if through > 0 && !clean[id] {
-			r.Disks = append(r.Disks, id)
-		}
-	}
+	coordinators, err := s.uncleanCoordinators(v, through)
+	awaited, absent := s.uncleanWorkers(v, through)
+	r.Disks = append(r.Disks, coordinators...)
+	r.Disks = append(r.Disks, awaited...)
+	r.AbsentWorkers = absent
 	return r, err
 }

@@ -10,7 +10,7 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-// followProgress runs on the leader. It exports progress metrics, and deletes the wire.ErasureLookup records of
+// followProgress runs on the leader. It exports progress metrics, and deletes the wire.ErasureLookup records and leftovers of
 // finished erasures.
 func (s *Service) followProgress(ctx context.Context) {
 	defer s.metrics.students.Reset()
@@ -38,6 +38,15 @@ func (s *Service) followProgress(ctx context.Context) {
 		if drop {
 			s.Try(ctx, wire.CmdDropErasureLookups, wire.DropErasureLookups{Through: cleaned})
 		}
+		s.dropLeftovers(ctx, v, cleaned)
+	}
+}
+
+// dropLeftovers empties the list of leftovers once every disk is clean. cleaned is the result of cleanedEverywhere.
+func (s *Service) dropLeftovers(ctx context.Context, v *state.View, cleaned uint64) {
+	listed := v.LeftoversThrough()
+	if listed > 0 && cleaned == v.ErasedThrough() {
+		s.Try(ctx, wire.CmdUpdateLeftovers, wire.UpdateLeftovers{DropThrough: listed})
 	}
 }
 

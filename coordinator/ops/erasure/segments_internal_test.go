@@ -71,7 +71,7 @@ func newLeader(t *testing.T, level int) *leader {
 	l.check(err)
 	t.Cleanup(func() { l.check(log.Close()) })
 	l.Service = newService(Config{
-		Core: core, Attempts: testLog{Log: log}, ItemSums: noSums{}, Runs: noRuns{},
+		Core: core, Attempts: testLog{Log: log}, ItemSums: noSums{}, Runs: noRuns{}, Members: fixedMembers{"c1"}, Workers: workerCaches{},
 	})
 	l.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	l.apply(wire.CmdPutAudit, wire.PutAudit{Key: []byte("key")})

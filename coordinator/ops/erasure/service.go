@@ -23,6 +23,7 @@ type Config struct {
 	Disk     Disk
 	ItemSums ItemSums
 	Members  Members
+	Workers  Workers
 	Runs     Runs
 }
 
@@ -86,6 +87,8 @@ func New(c Config) service.Service {
 				"List erased students (as hashes) and the erasure work that remains"),
 			route.OnLeader("POST /v1/coordinators/cleaned", route.Coordinator, route.JSON(s.serveCleanedDisk),
 				"Report that a coordinator's disk no longer holds data of erased students"),
+			route.OnLeader("POST /v1/coordinators/leftovers", route.Coordinator, route.JSON(s.serveLeftovers),
+				"Update the list of unreferenced blobs that may contain erased students"),
 		},
 		Run:     []func(context.Context){s.cleanDisk},
 		Lead:    []func(context.Context){s.eraseFiles, s.retrain, s.followProgress},

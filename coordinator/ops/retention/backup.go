@@ -25,18 +25,19 @@ func (s *Service) SelectForBackup(ctx context.Context, v *state.View, held []str
 
 // ForBackup selects the blobs that belong in a backup of v. held is the sorted list of the stored blobs' hashes. The
 // result has the blobs that v references, and the recent blobs, which the state may be about to reference. A blob is
-// recent if it was used in the last hour or since a running job was submitted, and is neither erased nor superseded.
+// recent if it was used in the last hour or since a running job was submitted, and is not erased, superseded or a leftover.
 func ForBackup(
 	ctx context.Context, v *state.View, files Files, blobs lake.Blobs, held []string, superseded func(hash string) bool,
 ) (selected []string, err error) {
 	since := UnusedSince(v, wire.LeastGrace, time.Now())
+	isLeftover := newLeftoverTest(v)
 	recent := map[string]bool{}
 	for _, hash := range held {
 		u, err := files.Usage(hash)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		recent[hash] = err == nil && u.Last.After(since) && !superseded(hash) && !v.IsErased(hash)
+		recent[hash] = err == nil && u.Last.After(since) && !superseded(hash) && !v.IsErased(hash) && !isLeftover(hash, u.Last)
 	}
 	needed, err := findKept(ctx, v, blobs, held, func(hash string) bool { return !recent[hash] })
 	if err != nil {

@@ -1,34 +1,129 @@
 package retention
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 var errLeftovers = errors.New("unreferenced files cannot be removed yet: they may belong to a job that is about to start")
 
-// leftovers summarizes the leftovers of an erasure: unreferenced blobs that predate the erasure but were used too
-// recently to be removed. Finding them requires listing every blob, which is slow. RemoveLeftovers therefore remembers
-// the most recently used leftover, and searches again only after that blob's grace period has ended, the blob has been
-// used or removed, or a job has been submitted or has ended.
+const (
+	// lateUploads is how long after the end of its job a revoked task may still complete an upload. A divided stage ends while some of
+	// its members may be repeating a part.
+	lateUploads = time.Minute
+	// leftoversPerCommand limits a command to about 300 KB.
+	leftoversPerCommand = 4096
+)
+
+// RemoveLeftovers lists and removes unreferenced blobs, which may contain student data. Examples are uploads whose job was never
+// submitted and the output of killed tasks. It returns an error as long as a leftover may remain. It must not be called concurrently.
+func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
+	grace := min(s.Rules.Grace, wire.LeastGrace)
+	if s.Files != nil && s.leftovers.areWaiting(s.Files.Own, v, grace) {
+		return errLeftovers
+	}
+	s.deleteLogs(ctx)
+	if s.Files == nil || v.Empty() { // an empty cluster may be receiving the blobs of a restore
+		return nil
+	}
+	if why := s.reasonToKeepAll(); why != "" {
+		return fmt.Errorf("unreferenced files cannot be removed now: %s", why)
+	}
+	found, err := s.removeUnused(ctx, grace)
+	if err != nil {
+		return err
+	}
+	if s.isHeld() { // a backup began during the sweep, which then skipped the remaining blobs
+		return errors.New("unreferenced files cannot be removed now: a backup is being saved")
+	}
+	s.leftovers = findLeftovers(found, v, s.Files.Own)
+	if s.leftovers.newest != "" {
+		return errLeftovers
+	}
+	return nil
+}
+
+// listLeftovers commits the leftovers that a sweep has found, and lifts the entries of referenced blobs. v must not be newer than
+// the state that the sweep has searched. It precedes the removal, because another coordinator may have copied the blobs.
+func (s *Service) listLeftovers(ctx context.Context, v *state.View, found Found) error {
+	isClean := slices.ContainsFunc(v.CleanedDisks(), func(d *wire.CleanedDisk) bool {
+		return d.Coordinator == s.ID && d.Through >= v.ErasedThrough()
+	})
+	if v.Level() < featurelevel.CompleteErasure || isClean {
+		return nil
+	}
+	changes := planLeftovers(v, found)
+	for hashes := range slices.Chunk(changes.Add, leftoversPerCommand) {
+		if err := s.Files.Leftovers.Update(ctx, wire.UpdateLeftovers{Add: hashes}); err != nil {
+			return fmt.Errorf("list the leftovers of an erasure: %w", err)
+		}
+	}
+	for hashes := range slices.Chunk(changes.Lift, leftoversPerCommand) {
+		if err := s.Files.Leftovers.Update(ctx, wire.UpdateLeftovers{Lift: hashes}); err != nil {
+			return fmt.Errorf("lift referenced leftovers of an erasure: %w", err)
+		}
+	}
+	return nil
+}
+
+// planLeftovers returns the changes that the list needs. A blob that an unfinished job may have written is added after that job.
+func planLeftovers(v *state.View, found Found) (c wire.UpdateLeftovers) {
+	cutoff := UnusedSince(v, 0, erasureCutoff(v))
+	for hash, used := range found.LastUse {
+		if !used.After(cutoff) && !v.IsLeftover(hash) && !v.IsErased(hash) {
+			c.Add = append(c.Add, hash)
+		}
+	}
+	for hash := range found.Referenced {
+		if v.IsLeftover(hash) {
+			c.Lift = append(c.Lift, hash)
+		}
+	}
+	return c
+}
+
+// erasureCutoff returns the latest time at which a blob with an erased student may have been stored.
+func erasureCutoff(v *state.View) time.Time {
+	erased := int64(0)
+	for _, f := range v.ForgottenStudents(nil) {
+		erased = max(erased, f.Erased)
+	}
+	return time.UnixMilli(erased).Add(lateUploads)
+}
+
+// newLeftoverTest returns a function that reports whether an unreferenced blob may contain an erased student. The list covers the
+// copies, whose times say nothing about their content.
+func newLeftoverTest(v *state.View) func(hash string, used time.Time) bool {
+	cutoff := erasureCutoff(v)
+	return func(hash string, used time.Time) bool { return !used.After(cutoff) || v.IsLeftover(hash) }
+}
+
+// leftovers summarizes the leftovers that were used too recently to be removed. Finding them requires listing every blob, which is
+// slow. RemoveLeftovers therefore remembers the most recently used leftover. It searches again only after that blob's grace period
+// has ended, the blob has been used or removed, a job has been submitted or has ended, or another erasure has ended.
 type leftovers struct {
 	newest  string // hash of the most recently used leftover, or empty if there are none
 	lastUse time.Time
-	jobs    uint64 // result of lastJobChange at the time of the search
+	change  uint64 // result of lastChange at the time of the search
 }
 
-// lateUploads is how long after the end of its job a revoked task may still complete an upload. A divided stage ends while some of
-// its members may be repeating a part.
-const lateUploads = time.Minute
-
-// findLeftovers returns the leftovers of an erasure. erased is the time at which the erasure ended, in Unix
-// milliseconds.
-func findLeftovers(found Found, v *state.View, erased int64) leftovers {
-	l := leftovers{jobs: lastJobChange(v)}
+// findLeftovers returns the leftovers that remain after a sweep.
+func findLeftovers(found Found, v *state.View, files Files) leftovers {
+	l := leftovers{change: lastChange(v)}
+	isLeftover := newLeftoverTest(v)
 	for hash, used := range found.LastUse {
-		if used.Add(-lateUploads).UnixMilli() <= erased && used.After(l.lastUse) {
+		if !isLeftover(hash, used) || !used.After(l.lastUse) {
+			continue
+		}
+		if _, err := files.Usage(hash); !errors.Is(err, fs.ErrNotExist) {
 			l.newest = hash
 			l.lastUse = used
 		}
@@ -36,18 +131,19 @@ func findLeftovers(found Found, v *state.View, erased int64) leftovers {
 	return l
 }
 
-// areWaiting reports whether the newest leftover still exists, is unreferenced and is too recent to remove. A true
-// result stays valid after another erasure, because an erasure can only add leftovers.
+// areWaiting reports whether the newest leftover still exists, is unreferenced and is too recent to remove.
 func (l *leftovers) areWaiting(files Files, v *state.View, grace time.Duration) bool {
-	if l.newest == "" || l.jobs != lastJobChange(v) {
+	if l.newest == "" || l.change != lastChange(v) {
 		return false
 	}
 	u, err := files.Usage(l.newest)
 	return err == nil && u.Last.Equal(l.lastUse) && u.Last.After(UnusedSince(v, grace, time.Now()))
 }
 
-// lastJobChange returns the latest index at which a job was submitted or ended. Such a job may reference a leftover.
-func lastJobChange(v *state.View) (index uint64) {
+// lastChange returns the latest index at which a job was submitted or ended, or an erasure ended. A job may reference a leftover,
+// and an erasure adds leftovers.
+func lastChange(v *state.View) uint64 {
+	index := v.ErasedThrough()
 	for _, j := range v.Jobs(nil, 0) {
 		index = max(index, j.CreateIndex)
 		if j.Status.Final() {

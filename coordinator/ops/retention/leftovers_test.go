@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -20,6 +22,7 @@ func TestLeftovers_DelayNextSearchUntilExpiryOrStateChange(t *testing.T) {
 		"only the older expired": {func(*cluster, string) {}, 15 * time.Minute, true},
 		"the newest expired":     {func(*cluster, string) {}, 5 * time.Minute, false},
 		"the newest was used":    {func(c *cluster, newest string) { c.files.held[newest] = lake.Usage{Last: time.Now()} }, time.Hour, false},
+		"another erasure ended":  {func(c *cluster, _ string) { c.eraseAt("ben", time.Now()) }, time.Hour, false},
 		"a job was submitted": {func(c *cluster, _ string) {
 			c.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "j"}, Stages: []wire.Stage{{Name: "s", Kind: stagekind.Import, Tasks: 1}}})
 		}, time.Hour, false},
@@ -32,7 +35,8 @@ func TestLeftovers_DelayNextSearchUntilExpiryOrStateChange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := findLeftovers(found, c.state.Read(), now.Add(-time.Minute-lateUploads).UnixMilli())
+		c.eraseAt("ada", now.Add(-time.Minute-lateUploads))
+		l := findLeftovers(found, c.state.Read(), c.files)
 		test.change(c, newest)
 		if got := l.areWaiting(c.files, c.state.Read(), test.grace); got != test.want {
 			t.Errorf("%s: areWaiting() = %t, want %t", name, got, test.want)
@@ -42,7 +46,7 @@ func TestLeftovers_DelayNextSearchUntilExpiryOrStateChange(t *testing.T) {
 
 func TestFindLeftovers_IncludesLateUploads(t *testing.T) {
 	t.Parallel()
-	erased := time.UnixMilli(1_000_000_000)
+	erased := time.UnixMilli(2e12)
 	for name, test := range map[string]struct {
 		afterErasure time.Duration
 		want         string
@@ -54,10 +58,74 @@ func TestFindLeftovers_IncludesLateUploads(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			found := Found{LastUse: map[string]time.Time{"blob": erased.Add(test.afterErasure)}}
-			got := findLeftovers(found, newCluster(t).state.Read(), erased.UnixMilli()).newest
+			c := newCluster(t)
+			c.eraseAt("ada", erased)
+			got := findLeftovers(found, c.state.Read(), c.files).newest
 			if got != test.want {
 				t.Errorf("newest leftover = %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+// eraseAt completes a student's erasure at the given time.
+func (c *cluster) eraseAt(student string, at time.Time) {
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{{Salt: []byte("salt"), ID: student}}})
+	c.now = at.Add(-time.Minute) // each command advances the clock
+	c.must(wire.CmdErase, wire.Erase{Students: []string{student}})
+}
+
+func TestPlanLeftovers_SparesReferencedBlobsAndUnfinishedJobs(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	referenced := c.writeAged("referenced since it was listed", 50*time.Minute)
+	c.run("done", "weekly", map[string]string{"report": referenced})
+	c.now = time.Now().Add(-40 * time.Minute)
+	c.run("running", "weekly", nil)
+	c.eraseAt("ada", time.Now().Add(-10*time.Minute))
+	c.must(wire.CmdUpdateLeftovers, wire.UpdateLeftovers{Add: []string{referenced}})
+	abandoned := c.writeAged("an abandoned upload", 2*time.Hour)
+	partial := c.writeAged("perhaps stored by the running job", 20*time.Minute)
+	c.write("stored after the erasure")
+	check := func(want wire.UpdateLeftovers) {
+		t.Helper()
+		found, err := Find(t.Context(), c.files, c.files, time.Now().Add(-time.Hour), c.state.Read)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := planLeftovers(c.state.Read(), found)
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("changes (-want +got):\n%s", diff)
+		}
+		c.must(wire.CmdUpdateLeftovers, got)
+	}
+	check(wire.UpdateLeftovers{Add: []string{abandoned}, Lift: []string{referenced}})
+	c.must(wire.CmdStopJob, wire.StopJob{Job: "running"})
+	check(wire.UpdateLeftovers{Add: []string{partial}})
+}
+
+func TestLeftovers_IncludeLaterCopiesAndStayOutOfBackups(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.eraseAt("ada", time.Now().Add(-10*time.Minute))
+	c.writeAged("not listed yet", 20*time.Minute)
+	copied := c.writeAged("copied after the erasure", time.Minute)
+	upload := c.write("a new upload")
+	c.must(wire.CmdUpdateLeftovers, wire.UpdateLeftovers{Add: []string{copied}})
+
+	saved, err := c.forBackup()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff([]string{upload}, saved); diff != "" {
+		t.Errorf("blobs of the backup (-want +got):\n%s", diff)
+	}
+	found, err := Find(t.Context(), c.files, c.files, time.Now().Add(-time.Hour), c.state.Read)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := findLeftovers(found, c.state.Read(), c.files).newest; got != copied {
+		t.Errorf("newest leftover = %q, want the copy %q", got, copied)
 	}
 }

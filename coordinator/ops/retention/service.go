@@ -219,8 +219,12 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 	if err != nil {
 		return found, fmt.Errorf("%w: %w", errStaleState, err)
 	}
-	since := UnusedSince(s.State.Read(), grace, now.Earliest)
+	v := s.State.Read()
+	since := UnusedSince(v, grace, now.Earliest)
 	if found, err = s.findUnneeded(ctx, since, s.State.Read); err != nil {
+		return found, err
+	}
+	if err := s.listLeftovers(ctx, v, found); err != nil {
 		return found, err
 	}
 	for _, hash := range found.Unneeded {
@@ -232,37 +236,4 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 		s.Log.Info("unreferenced files were removed", "files", found.Gone.Files, "bytes", found.Gone.Bytes)
 	}
 	return found, nil
-}
-
-// RemoveLeftovers removes unreferenced blobs, which may contain student data. Examples are uploads whose job was never
-// submitted and the output of killed tasks. It returns an error as long as an unreferenced blob from before the latest
-// erasure may remain. It must not be called concurrently.
-func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
-	grace := min(s.Rules.Grace, wire.LeastGrace)
-	erased := int64(0)
-	for _, f := range v.ForgottenStudents(nil) {
-		erased = max(erased, f.Erased)
-	}
-	if s.Files != nil && s.leftovers.areWaiting(s.Files.Own, v, grace) {
-		return errLeftovers
-	}
-	s.deleteLogs(ctx)
-	if s.Files == nil || v.Empty() { // an empty cluster may be receiving the blobs of a restore
-		return nil
-	}
-	if why := s.reasonToKeepAll(); why != "" {
-		return fmt.Errorf("unreferenced files cannot be removed now: %s", why)
-	}
-	found, err := s.removeUnused(ctx, grace)
-	if err != nil {
-		return err
-	}
-	if s.isHeld() { // a backup began during the sweep, which then skipped the remaining blobs
-		return errors.New("unreferenced files cannot be removed now: a backup is being saved")
-	}
-	s.leftovers = findLeftovers(found, v, erased)
-	if s.leftovers.newest != "" {
-		return errLeftovers
-	}
-	return nil
 }

@@ -38,7 +38,8 @@ type Found struct {
 	Fresh    Sums     // totals of the unreferenced blobs that were used during the grace period
 	Needed   Sums
 
-	LastUse map[string]time.Time // last use of each blob counted in Fresh
+	LastUse    map[string]time.Time // last use of each unreferenced blob
+	Referenced map[string]bool
 }
 
 // listPageSize is how many files are listed at once.
@@ -74,6 +75,7 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 	if err != nil {
 		return f, err
 	}
+	f.Referenced = keep
 	for hash, u := range held {
 		switch {
 		case keep[hash]:
@@ -83,6 +85,7 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 			f.LastUse[hash] = u.Last
 		default:
 			f.Gone.add(u)
+			f.LastUse[hash] = u.Last
 			f.Unneeded = append(f.Unneeded, hash)
 		}
 	}
