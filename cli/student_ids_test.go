@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"net/http"
 	"os"
@@ -33,8 +32,13 @@ type markedCluster struct {
 
 func newMarkedCluster(t *testing.T) *markedCluster {
 	t.Helper()
+	return markStudentIn(newSecureCluster(t))
+}
+
+func markStudentIn(cluster *secureCluster) *markedCluster {
+	t := cluster.t
 	c := &markedCluster{
-		secureCluster: newSecureCluster(t), student: "adamarkedstudent7qzx", search: atresttest.NewSearch(t),
+		secureCluster: cluster, student: "adamarkedstudent7qzx", search: atresttest.NewSearch(t),
 		client: &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}},
 	}
 	t.Cleanup(c.client.CloseIdleConnections)
@@ -137,7 +141,7 @@ func (c *markedCluster) checkRoutes(who, token string) {
 	}
 }
 
-// forget erases the student and waits until the data is gone from the coordinator's disk. It backdates the blobs,
+// forget erases the student and waits until the data is gone from every disk. It backdates the blobs,
 // because unused blobs are otherwise kept for an hour.
 func (c *markedCluster) forget() {
 	c.t.Helper()
@@ -148,10 +152,9 @@ func (c *markedCluster) forget() {
 			return false
 		}
 		old := time.Now().Add(-2 * wire.LeastGrace)
-		_ = filepath.WalkDir(filepath.Join(c.dir, "c1", "blobs"), func(path string, _ fs.DirEntry, _ error) error {
+		for _, path := range must(filepath.Glob(filepath.Join(c.dir, "c?", "blobs", "??", "*"))) {
 			_ = os.Chtimes(path, old, old) // the blob may have been removed meanwhile
-			return nil
-		})
+		}
 		return len(r.Disks) == 0
 	})
 }

@@ -20,19 +20,23 @@ func (n *Node) openBlobs() {
 		return
 	}
 	n.replica = blobs.New(blobs.Config{
-		ID: n.cfg.ID, Own: n.cfg.Own, Members: n.blobHolders, Leftovers: leftoverList{n}, Logger: n.core.Log,
-		IsErased: func(hash string) bool { return n.core.State.Read().IsErased(hash) },
+		ID: n.cfg.ID, Own: n.cfg.Own, Members: n.blobHolders, Logger: n.core.Log,
+		Leftovers: leftoverList{node: n, lister: new(blobrefs.Lister)},
+		IsErased:  func(hash string) bool { return n.core.State.Read().IsErased(hash) },
 	})
 	n.core.Blobs = n.replica
 }
 
 // leftoverList implements blobs.Leftovers.
-type leftoverList struct{ node *Node }
+type leftoverList struct {
+	node   *Node
+	lister *blobrefs.Lister
+}
 
 func (l leftoverList) Has(hash string) bool { return l.node.core.State.Read().IsLeftover(hash) }
 
 func (l leftoverList) Referenced(ctx context.Context) (map[string]bool, error) {
-	all, err := blobrefs.List(ctx, l.node.core.State.Read(), l.node.replica.Get)
+	all, err := l.lister.List(ctx, l.node.core.State.Read(), l.node.replica.Get)
 	referenced := map[string]bool{}
 	for _, b := range all {
 		referenced[b.Hash] = true

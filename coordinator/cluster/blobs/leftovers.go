@@ -11,7 +11,7 @@ import (
 type Leftovers interface {
 	// Has reports whether a blob is listed.
 	Has(hash string) bool
-	// Referenced returns the blobs that the state references. It is slow, and may call Store.Get.
+	// Referenced returns the blobs that the state references. It is slow, may call Store.Get, and has one caller at a time.
 	Referenced(ctx context.Context) (map[string]bool, error)
 	// Update commits a change of the list.
 	Update(ctx context.Context, c wire.UpdateLeftovers) error

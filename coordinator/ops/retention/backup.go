@@ -8,19 +8,33 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/ops/blobrefs"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
 
 // SelectForBackup returns the blobs that belong in a backup of v; see ForBackup. held lists the stored blobs. If an
-// unreadable manifest makes the selection impossible, SelectForBackup returns all of them.
+// unreadable manifest makes the selection impossible, SelectForBackup returns all but the listed leftovers.
 func (s *Service) SelectForBackup(ctx context.Context, v *state.View, held []string) []string {
 	selected, err := ForBackup(ctx, v, s.Files.Own, s.Blobs, held, s.State.WasSuperseded)
 	if err != nil {
 		s.Log.Warn("the snapshot includes unreferenced blobs because they could not be identified", "error", err)
-		return held
+		return omitLeftovers(ctx, v, s.Blobs, held)
 	}
 	return selected
+}
+
+// omitLeftovers returns held without the listed leftovers, except those that the state is known to have referenced since.
+func omitLeftovers(ctx context.Context, v *state.View, blobs lake.Blobs, held []string) []string {
+	declared, err := blobrefs.List(ctx, v, blobs.Get)
+	if err != nil {
+		return held
+	}
+	isReferenced := map[string]bool{}
+	for _, b := range declared {
+		isReferenced[b.Hash] = true
+	}
+	return slices.DeleteFunc(slices.Clone(held), func(hash string) bool { return v.IsLeftover(hash) && !isReferenced[hash] })
 }
 
 // ForBackup selects the blobs that belong in a backup of v. held is the sorted list of the stored blobs' hashes. The

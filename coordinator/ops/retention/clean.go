@@ -32,7 +32,7 @@ func (s *Service) previewClean(ctx context.Context, now time.Time) (reply wire.C
 	if err != nil {
 		return reply, err
 	}
-	found, err := s.findUnneeded(ctx, UnusedSince(after, s.Rules.Grace, now), func() *state.View { return after })
+	found, err := s.findUnneeded(ctx, sweepCutoff(after, s.Rules.Grace, now), func() *state.View { return after })
 	if err != nil {
 		return reply, err
 	}

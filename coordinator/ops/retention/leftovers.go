@@ -26,29 +26,43 @@ const (
 // RemoveLeftovers lists and removes unreferenced blobs, which may contain student data. Examples are uploads whose job was never
 // submitted and the output of killed tasks. It returns an error as long as a leftover may remain. It must not be called concurrently.
 func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
-	grace := min(s.Rules.Grace, wire.LeastGrace)
-	if s.Files != nil && s.leftovers.areWaiting(s.Files.Own, v, grace) {
-		return errLeftovers
-	}
-	s.deleteLogs(ctx)
-	if s.Files == nil || v.Empty() { // an empty cluster may be receiving the blobs of a restore
+	if s.Files == nil {
 		return nil
 	}
-	if why := s.reasonToKeepAll(); why != "" {
-		return fmt.Errorf("unreferenced files cannot be removed now: %s", why)
+	grace := min(s.Rules.Grace, wire.LeastGrace)
+	if s.leftovers.areWaiting(s.Files.Own, v, grace) {
+		return errLeftovers
+	}
+	if err := s.checkStateComplete(ctx, v); err != nil {
+		return err
 	}
 	found, err := s.removeUnused(ctx, grace)
 	if err != nil {
 		return err
 	}
-	if s.isHeld() { // a backup began during the sweep, which then skipped the remaining blobs
+	s.leftovers = findLeftovers(found, v, s.Files.Own)
+	switch {
+	case s.leftovers.newest == "":
+		return nil
+	case s.isHeld(): // the sweep has only listed the blobs
 		return errors.New("unreferenced files cannot be removed now: a backup is being saved")
 	}
-	s.leftovers = findLeftovers(found, v, s.Files.Own)
-	if s.leftovers.newest != "" {
-		return errLeftovers
+	return errLeftovers
+}
+
+// checkStateComplete returns an error if a rejoin or a restore may yet add references to stored blobs.
+func (s *Service) checkStateComplete(ctx context.Context, v *state.View) error {
+	if !s.IsSettled() {
+		return errors.New("unreferenced files cannot be removed now: this coordinator has rejoined, and has not yet resent its writes")
 	}
-	return nil
+	if !v.Empty() {
+		return nil
+	}
+	found, err := s.findUnneeded(ctx, time.Now().Add(-wire.LeastGrace), s.State.Read)
+	if err == nil && found.Fresh.Files > 0 {
+		return errors.New("unreferenced files cannot be removed yet: the cluster is empty, and may be receiving the files of a restore")
+	}
+	return err
 }
 
 // listLeftovers commits the leftovers that a sweep has found, and lifts the entries of referenced blobs. v must not be newer than
@@ -76,6 +90,9 @@ func (s *Service) listLeftovers(ctx context.Context, v *state.View, found Found)
 
 // planLeftovers returns the changes that the list needs. A blob that an unfinished job may have written is added after that job.
 func planLeftovers(v *state.View, found Found) (c wire.UpdateLeftovers) {
+	if v.Empty() && found.Fresh.Files > 0 {
+		return c // a restore has just begun
+	}
 	cutoff := UnusedSince(v, 0, erasureCutoff(v))
 	for hash, used := range found.LastUse {
 		if !used.After(cutoff) && !v.IsLeftover(hash) && !v.IsErased(hash) {
@@ -97,6 +114,13 @@ func erasureCutoff(v *state.View) time.Time {
 		erased = max(erased, f.Erased)
 	}
 	return time.UnixMilli(erased).Add(lateUploads)
+}
+
+// sweepCutoff is like UnusedSince, but gives the blobs that predate an erasure only the minimum grace period. That includes blobs
+// that lose their references later, such as replaced weights and the files of deleted jobs.
+func sweepCutoff(v *state.View, grace time.Duration, now time.Time) time.Time {
+	sinceErasure := now.Sub(erasureCutoff(v))
+	return UnusedSince(v, min(grace, max(sinceErasure, wire.LeastGrace)), now)
 }
 
 // newLeftoverTest returns a function that reports whether an unreferenced blob may contain an erased student. The list covers the

@@ -1,11 +1,16 @@
 package retention
 
 import (
+	"context"
+	"io/fs"
+	"log/slog"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/cluster/blobs"
+	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -121,11 +126,102 @@ func TestLeftovers_IncludeLaterCopiesAndStayOutOfBackups(t *testing.T) {
 	if diff := cmp.Diff([]string{upload}, saved); diff != "" {
 		t.Errorf("blobs of the backup (-want +got):\n%s", diff)
 	}
+	saved = omitLeftovers(t.Context(), c.state.Read(), c.files, []string{copied, upload})
+	if diff := cmp.Diff([]string{upload}, saved); diff != "" {
+		t.Errorf("blobs of a backup with a lost manifest (-want +got):\n%s", diff)
+	}
 	found, err := Find(t.Context(), c.files, c.files, time.Now().Add(-time.Hour), c.state.Read)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := findLeftovers(found, c.state.Read(), c.files).newest; got != copied {
 		t.Errorf("newest leftover = %q, want the copy %q", got, copied)
+	}
+}
+
+func TestSweepCutoff_ShortensGraceBeforeAnErasure(t *testing.T) {
+	t.Parallel()
+	now := time.UnixMilli(2e12)
+	for sinceErasure, want := range map[time.Duration]time.Duration{
+		time.Minute:    time.Hour,
+		5 * time.Hour:  5*time.Hour - lateUploads,
+		48 * time.Hour: 24 * time.Hour,
+	} {
+		c := newCluster(t)
+		c.eraseAt("ada", now.Add(-sinceErasure))
+		got := now.Sub(sweepCutoff(c.state.Read(), 24*time.Hour, now))
+		if got != want {
+			t.Errorf("%v after an erasure: grace = %v, want %v", sinceErasure, got, want)
+		}
+	}
+}
+
+// ownStore and stateList connect a cluster to a blobs.Store.
+type (
+	ownStore struct {
+		memory
+		unused
+	}
+	unused    struct{ blobs.Own }
+	stateList struct {
+		blobs.Leftovers
+		cluster *cluster
+	}
+)
+
+func (s ownStore) RemoveUnused(hash string, _ time.Time) (bool, error) {
+	delete(s.held, hash)
+	return true, nil
+}
+
+func (s ownStore) Usage(hash string) (lake.Usage, error) {
+	u, ok := s.held[hash]
+	if !ok {
+		return u, fs.ErrNotExist
+	}
+	return u, nil
+}
+
+func (l stateList) Update(_ context.Context, c wire.UpdateLeftovers) error {
+	return l.cluster.apply(wire.CmdUpdateLeftovers, c).Err()
+}
+
+func TestRemoveLeftovers_ListsAtOnceAndRemovesWhenSafe(t *testing.T) {
+	t.Parallel()
+	type result struct{ isListed, isStored, isClean bool }
+	for name, test := range map[string]struct {
+		age, hold time.Duration
+		isEmpty   bool
+		want      result
+	}{
+		"old":                     {age: 2 * time.Hour, want: result{isListed: true, isClean: true}},
+		"recent":                  {age: time.Minute, want: result{isListed: true, isStored: true}},
+		"during a backup":         {age: 2 * time.Hour, hold: time.Hour, want: result{isListed: true, isStored: true}},
+		"during a restore":        {age: time.Minute, isEmpty: true, want: result{isStored: true}},
+		"old in an empty cluster": {age: 2 * time.Hour, isEmpty: true, want: result{isListed: true, isClean: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			if !test.isEmpty {
+				c.run("done", "weekly", map[string]string{"report": c.write("report")})
+			}
+			hash := c.writeAged("an abandoned upload", test.age)
+			c.eraseAt("ada", time.Now())
+			members := func() []blobs.Member { return []blobs.Member{{Voter: true}} }
+			s := New(Config{
+				Core:      service.Core{State: c.state, Blobs: c.files, Now: time.Now, Log: slog.New(slog.DiscardHandler)},
+				Rules:     wire.Retention{Grace: 24 * time.Hour},
+				Files:     blobs.New(blobs.Config{Own: ownStore{memory: c.files}, Members: members, Leftovers: stateList{cluster: c}}),
+				IsCurrent: func(time.Duration) bool { return true },
+				IsSettled: func() bool { return true },
+			})
+			s.Hold(test.hold)
+			err := s.RemoveLeftovers(t.Context(), c.state.Read())
+			_, isStored := c.files.held[hash]
+			got := result{isListed: c.state.Read().IsLeftover(hash), isStored: isStored, isClean: err == nil}
+			if got != test.want {
+				t.Errorf("got %+v (%v), want %+v", got, err, test.want)
+			}
+		})
 	}
 }

@@ -220,7 +220,7 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 		return found, fmt.Errorf("%w: %w", errStaleState, err)
 	}
 	v := s.State.Read()
-	since := UnusedSince(v, grace, now.Earliest)
+	since := sweepCutoff(v, grace, now.Earliest)
 	if found, err = s.findUnneeded(ctx, since, s.State.Read); err != nil {
 		return found, err
 	}

@@ -71,7 +71,9 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 		after = hashes[len(hashes)-1]
 	}
 	v := view()
-	keep, err := findKept(ctx, v, blobs, slices.Sorted(maps.Keys(held)), func(hash string) bool { return !held[hash].Last.After(since) })
+	isLeftover := newLeftoverTest(v)
+	mayGo := func(hash string) bool { return !held[hash].Last.After(since) || isLeftover(hash, held[hash].Last) }
+	keep, err := findKept(ctx, v, blobs, slices.Sorted(maps.Keys(held)), mayGo)
 	if err != nil {
 		return f, err
 	}
