@@ -264,14 +264,9 @@ func (s *scoringCluster) checkErasure(downloaded string) {
 	uploaded := final(s.t, s.run("model", "score", "tutor", "--events", "attempts", "--to", s.bucket.URL("live"), "-o", "json")).ID
 	s.run("job", "delete", downloaded)
 	s.run("student", "forget", "ada")
-	status, body := s.get("/v1/jobs/" + uploaded + "/scores?format=csv")
-	if status != http.StatusConflict && (status != http.StatusOK || strings.Contains(string(body), maskedID("ada"))) {
-		s.t.Errorf("download after the erasure request: got status %d and %q, want 409 or scores without the student", status, body)
-	}
+	s.checkRemainingScores(uploaded)
 	s.run("student", "forget", "ada", "--wait")
-	if status, _ := s.get("/v1/jobs/" + uploaded + "/scores"); status != http.StatusConflict {
-		s.t.Errorf("download of erased scores: got status %d, want 409", status)
-	}
+	s.checkRemainingScores(uploaded)
 	api := s.cluster.Client("test")
 	defer api.Close()
 	var c wire.ErasureCertificate
@@ -288,6 +283,16 @@ func (s *scoringCluster) checkErasure(downloaded string) {
 	}
 	if text, _ := s.score("attempts", "after.csv"); strings.Contains(text, maskedID("ada")) || !strings.Contains(text, maskedID("bob")) {
 		s.t.Errorf("got scores %q after the erasure, want only those of the other student", text)
+	}
+}
+
+func (s *scoringCluster) checkRemainingScores(job string) {
+	s.t.Helper()
+	status, body := s.get("/v1/jobs/" + job + "/scores?format=csv")
+	for student, want := range map[string]bool{"ada": false, "bob": true} {
+		if got := strings.Contains(string(body), maskedID(student)); got != want {
+			s.t.Errorf("the scores (status %d) have %s = %t, want %t", status, student, got, want)
+		}
 	}
 }
 

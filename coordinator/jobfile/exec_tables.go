@@ -42,7 +42,7 @@ func (n StageNames) Table(from string) (table, source string, ok bool) {
 // individual students, such as the predictions.
 func (n StageNames) HasStudentRows(from string) bool {
 	kind, output, ok := n.builtinOutput(from)
-	personal := []stagekind.Content{stagekind.ContentDerived, stagekind.ContentFolds, stagekind.ContentProfile}
+	personal := []stagekind.Content{stagekind.ContentDerived, stagekind.ContentFolds, stagekind.ContentProfile, stagekind.ContentScores}
 	return ok && slices.Contains(personal, stagekind.Of(kind).Outputs[output])
 }
 

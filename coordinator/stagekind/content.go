@@ -18,6 +18,7 @@ const (
 	ContentProfile                   // a dataset's statistics and a sample of its students; the sample never reaches the outputs of a stage that reads the profile
 	ContentModel                     // the manifest of a model version
 	ContentFileList                  // a list of files in the format of a dataset manifest
+	ContentScores                    // the scores of the students in one part of a dataset
 )
 
 // contents maps the names of inputs or outputs to their content.

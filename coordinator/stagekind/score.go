@@ -9,7 +9,7 @@ import (
 
 // The stages that score all students of a dataset.
 const (
-	// Score has one task for each part of the dataset. The outputs are ContentDerived, so an erasure deletes them.
+	// Score has one task for each part of the dataset.
 	Score Kind = "score"
 	// Export counts the scores, and writes them to a bucket if the job names one.
 	Export Kind = "export"
@@ -31,7 +31,7 @@ func ScorePart(k int) string { return fmt.Sprintf("part-%02d", k) }
 func scoreParts() contents {
 	parts := contents{}
 	for k := range dataplane.Parts {
-		parts[ScorePart(k)] = ContentDerived
+		parts[ScorePart(k)] = ContentScores
 	}
 	return parts
 }

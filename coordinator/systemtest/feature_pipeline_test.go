@@ -114,9 +114,10 @@ func TestFeaturePipeline_KeepsCurrentSetOverTime(t *testing.T) {
 		_, err = s.api.Submit(t.Context(), s.course.featureFile("validate: {drift: false}")) // an experiment
 		s.must(err)
 		s.settle()
-		if set, err := s.api.Feature(t.Context(), s.name); code(err) != wire.CodeNotFound {
-			t.Errorf("after the erasure: got the set of job %q and the error %v, want no current set", set.Job, err)
+		if set, err := s.api.Feature(t.Context(), s.name); set.Job != job {
+			t.Errorf("after the erasure: got the set of job %q and the error %v, want the set of job %q", set.Job, err, job)
 		}
+		s.checkFeatureRun(s.course, job)
 		s.triggerFeatures(wire.Done)
 
 		s.admitNewcomer()

@@ -1,5 +1,7 @@
 package wire
 
+import "cohort/dataplane"
+
 // FeatureTable is a table of a feature set without its rows.
 type FeatureTable struct {
 	Name    string          `json:"name"`
@@ -50,6 +52,26 @@ type FeatureRows struct {
 	Name    string   `json:"name"`
 	Columns []string `json:"columns"`
 	Rows    [][]any  `json:"rows"`
+}
+
+// NewFeatureRows converts a table for JSON encoding. NaN becomes null, because JSON has no NaN.
+func NewFeatureRows(name string, t *dataplane.Table) FeatureRows {
+	out := FeatureRows{Name: name, Rows: [][]any{}}
+	for k := range t.Columns {
+		out.Columns = append(out.Columns, t.Columns[k].Name)
+	}
+	for row := range t.Rows() {
+		var values []any
+		for k := range t.Columns {
+			v := t.Columns[k].Value(row)
+			if f, ok := v.(float64); ok && f != f {
+				v = nil
+			}
+			values = append(values, v)
+		}
+		out.Rows = append(out.Rows, values)
+	}
+	return out
 }
 
 // FeatureEvent is an event of a student's history.

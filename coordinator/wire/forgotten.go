@@ -123,6 +123,8 @@ type Erase struct {
 	// updated, except in jobs that have not ended. The hash of a file without a copy is replaced by ErasedFile.
 	Replaced map[string]string `json:"replaced,omitempty"`
 	Datasets []Dataset         `json:"datasets,omitempty"` // records of the replacement datasets
+	// Features has the IDs and the counts of the replacement feature sets. It requires feature level 26.
+	Features []FeatureSet `json:"features,omitempty"`
 	// Removed lists the files that contained the students' data. Each coordinator deletes its copies immediately, and
 	// never accepts these files again.
 	Removed  []string         `json:"removed,omitempty"`

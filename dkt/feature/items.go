@@ -128,6 +128,21 @@ func (c *Collector) Fit(ctx context.Context, report func(iteration int)) ([]Item
 	if err != nil {
 		return nil, fit, err
 	}
+	rows := c.countedRows()
+	for k := range rows {
+		rows[k].Difficulty = r.b[k]
+		rows[k].Error = math.Sqrt(r.variance(k))
+	}
+	return rows, fit, nil
+}
+
+// Count returns the rows of Fit without Difficulty and Error, which take most of its time.
+func (c *Collector) Count() []ItemRow {
+	c.sort()
+	return c.countedRows()
+}
+
+func (c *Collector) countedRows() []ItemRow {
 	medians := c.medians()
 	discrimination := c.discriminations()
 	rows := make([]ItemRow, len(c.items))
@@ -135,8 +150,7 @@ func (c *Collector) Fit(ctx context.Context, report func(iteration int)) ([]Item
 		i := &c.items[k]
 		rows[k] = ItemRow{
 			Item: i.name, Answers: i.answers, Right: i.right, Accuracy: ratioOf(i.right, i.answers),
-			Students: i.students, FirstRight: i.firstRight,
-			Difficulty: r.b[k], Error: math.Sqrt(r.variance(k)), Discrimination: discrimination[k],
+			Students: i.students, FirstRight: i.firstRight, Discrimination: discrimination[k],
 			Timed: i.timed, ElapsedMean: ratioOf(i.elapsed, i.timed), ElapsedMedian: medians[k],
 		}
 		switch i.firstRight {
@@ -146,7 +160,7 @@ func (c *Collector) Fit(ctx context.Context, report func(iteration int)) ([]Item
 			rows[k].Extreme = -1
 		}
 	}
-	return rows, fit, nil
+	return rows
 }
 
 // sort sorts students and items by name, so that the order of summation does not depend on the order of Add.

@@ -1,6 +1,10 @@
 package feature
 
-import "cohort/dataplane"
+import (
+	"slices"
+
+	"cohort/dataplane"
+)
 
 // column describes a column of a table: its name, and the function that returns its value for a
 // row. Exactly one of the functions is set.
@@ -115,6 +119,21 @@ func SkillTable(rows []SkillRow) *dataplane.Table {
 		wholeColumn(firstName, func(r *r) int64 { return r.First }),
 		wholeColumn(lastName, func(r *r) int64 { return r.Last }),
 	}, rows)
+}
+
+// CopyDifficulties sets Difficulty and Error in rows to the values in an Items table. It returns false if the table lacks an item.
+func CopyDifficulties(rows []ItemRow, items *dataplane.Table) bool {
+	difficulties := items.Column("difficulty").Floats
+	standardErrors := items.Column("difficulty_se").Floats
+	for k := range rows {
+		at, ok := slices.BinarySearch(items.Columns[0].Texts, rows[k].Item)
+		if !ok {
+			return false
+		}
+		rows[k].Difficulty = difficulties[at]
+		rows[k].Error = standardErrors[at]
+	}
+	return true
 }
 
 // ItemTable builds the "items" table from rows.

@@ -48,7 +48,8 @@ func (a *api) listFeatureSets(r *http.Request, v *state.View, on *state.Watch) (
 func (a *api) findFeatureSet(ctx context.Context, id string) (*wire.FeatureSet, *lake.FeatureSet, error) {
 	record, candidates := a.State.Read().FindFeatureSet(nil, id)
 	if record == nil && candidates == nil {
-		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no feature set has the id or pipeline name %q: see \"cohort feature list\". An erasure deletes a pipeline's set until its next run", id)}
+		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no feature set has the id or pipeline name %q: "+
+			"see \"cohort feature list\". An erasure changes the IDs of sets, and may delete a set until the next run", id)}
 	}
 	if _, err := service.FoundOne(record, "feature set", id, candidates); err != nil {
 		return nil, nil, err
@@ -120,7 +121,7 @@ func (a *api) getStudentFeatures(r *http.Request, v *state.View) (wire.StudentFe
 		return wire.StudentFeatures{}, err
 	}
 	for _, t := range rows {
-		out.Tables = append(out.Tables, featureRows(t))
+		out.Tables = append(out.Tables, wire.NewFeatureRows(t.Name, t.Rows))
 	}
 	if len(out.Tables) == 0 || len(out.Tables[0].Rows) == 0 {
 		return wire.StudentFeatures{}, notFound("student", out.Student)
@@ -177,26 +178,6 @@ func numberParameter(r *http.Request, name string, absent, limit int64) (int64, 
 		return 0, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("%s %q is not an integer between 0 and %d", name, s, limit)}
 	}
 	return n, nil
-}
-
-// featureRows converts a table for JSON encoding. NaN becomes null, because JSON has no NaN.
-func featureRows(t lake.StudentRows) wire.FeatureRows {
-	out := wire.FeatureRows{Name: t.Name, Rows: [][]any{}}
-	for k := range t.Rows.Columns {
-		out.Columns = append(out.Columns, t.Rows.Columns[k].Name)
-	}
-	for row := range t.Rows.Rows() {
-		var values []any
-		for k := range t.Rows.Columns {
-			v := t.Rows.Columns[k].Value(row)
-			if f, ok := v.(float64); ok && f != f {
-				v = nil
-			}
-			values = append(values, v)
-		}
-		out.Rows = append(out.Rows, values)
-	}
-	return out
 }
 
 func (a *api) diffFeatureSets(r *http.Request, _ *state.View) (wire.FeatureDiff, error) {

@@ -44,6 +44,7 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.noteErasureInFeeds(c)
 		t.replaceDatasets(c)
 		t.replaceHashes(c.Replaced)
+		t.noteRewrittenFeatures(c.Features)
 	}
 	t.refreshRollbackTargets()
 

@@ -25,6 +25,25 @@ func (t *tx) putFeatures(features wire.FeatureSet, job string) {
 	t.put(tableFeatures, &features)
 }
 
+// noteRewrittenFeatures updates the counts of the sets that an erasure has rewritten, after replaceHashes has given them their new
+// IDs. It also removes the sets from the cache, because no stage would compute the same bytes.
+func (t *tx) noteRewrittenFeatures(sets []wire.FeatureSet) {
+	if t.level() < featurelevel.RoutineErasure {
+		return
+	}
+	isRewritten := map[string]bool{}
+	for _, set := range sets {
+		isRewritten[set.ID] = true
+		for _, old := range listRecords[wire.FeatureSet](nil, t.Txn, tableFeatures, "set", set.ID) {
+			counted := *old
+			counted.Students = set.Students
+			counted.Items = set.Items
+			t.put(tableFeatures, &counted)
+		}
+	}
+	deleteRecords(t, tableCachedResults, func(cached *wire.CachedResult) bool { return isRewritten[cached.Outputs["features"]] })
+}
+
 // makeFeaturesCurrent is called for each stage with a cached result. A cached feature set may come from a backfill or from a run
 // before the last, so it replaces the pipeline's current set as a computed set would.
 func (t *tx) makeFeaturesCurrent(s *wire.Stage) {

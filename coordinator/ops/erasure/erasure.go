@@ -41,6 +41,7 @@ type finder struct {
 	forgotten *wire.ForgottenSet
 	redactor  *blobRedactor // nil if the feature level is below featurelevel.Safeguards
 	now       time.Time
+	features  featureSearch
 
 	successors  map[string]string         // maps each searched blob to its replacement: the same hash if unchanged, "" if deleted
 	replaceable map[string]bool           // blobs that may be replaced now, because a finished job, a model version or a standalone record references them
@@ -52,8 +53,8 @@ type finder struct {
 }
 
 // Find searches everything that a state references for data of erased students. For each affected dataset, extraction,
-// fold table and attempt log segment, it writes a successor, which is a copy without those students. It changes nothing
-// else, and does not use the attempt index.
+// fold table, feature set, score part and attempt log segment, it writes a successor, which is a copy without those students. It
+// changes nothing else, and does not use the attempt index.
 func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (Found, error) {
 	return (&search{blobs: blobs, metrics: newMetrics()}).find(ctx, v, now)
 }
@@ -85,6 +86,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	slices.Reverse(jobs) // oldest first, so that a blob's producer is searched before its readers
 	f.findProducers(jobs)
 	for _, look := range []func(context.Context) error{
+		func(ctx context.Context) error { return f.findInFeatureSets(ctx, jobs) },
 		f.findInStandalone,
 		func(ctx context.Context) error { return f.findInJobs(ctx, jobs) },
 		f.findAffectedVersions,
@@ -136,7 +138,9 @@ func (f *finder) searchBlob(ctx context.Context, c stagekind.Content, hash strin
 	case stagekind.ContentShards:
 		holds, err = f.eraser.HasShards(ctx, hash)
 	case stagekind.ContentFeatures:
-		holds, err = f.eraser.HasFeatures(ctx, hash)
+		successor, err = f.searchFeatures(ctx, hash)
+	case stagekind.ContentScores:
+		successor, err = f.searchScores(ctx, hash)
 	case stagekind.ContentDerived, stagekind.ContentGeneral, stagekind.ContentUpload, stagekind.ContentLearned, stagekind.ContentProfile,
 		stagekind.ContentModel, stagekind.ContentFileList:
 		return hash, nil
@@ -178,7 +182,7 @@ func (f *finder) findInJobs(ctx context.Context, jobs []*wire.Job) error {
 
 func (f *finder) findInStage(ctx context.Context, s *wire.Stage, ended bool) error {
 	kind := stagekind.Of(s.Kind)
-	learns := false
+	learns := f.isTainted(s.Outputs["dataset"]) // a source is not an input, so only the dataset shows whom the stage has read
 	for name, hash := range inputsOf(s) {
 		c := kind.Inputs[name]
 		f.replaceable[hash] = f.replaceable[hash] || ended
@@ -274,6 +278,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 			continue
 		}
 		f.found.Replaced[hash] = successor
+		f.addFeatureRecord(successor)
 		if _, ok := f.view.Dataset(nil, hash); ok && successor != "" {
 			m, err := lake.ReadManifest(ctx, f.blobs, successor)
 			if err != nil {

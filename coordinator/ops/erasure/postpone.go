@@ -15,6 +15,7 @@ import (
 func (f *finder) removableFiles(jobs []*wire.Job) []string {
 	files := slices.Concat(f.eraser.Holding(), f.search.postponed)
 	files = slices.DeleteFunc(files, f.view.IsErased)
+	files = slices.DeleteFunc(files, f.features.isLeftToCleanup)
 	slices.Sort(files)
 	files = slices.Compact(files)
 

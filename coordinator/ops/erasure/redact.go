@@ -142,7 +142,7 @@ func (f *finder) redactTexts(j *wire.Job, stages []*wire.Stage, texts *wire.Reda
 // errorReplacer returns a replacer that redacts the error messages of stages that read raw data. The Reason fields of
 // the job and its other stages quote those messages.
 func (f *finder) errorReplacer(stages []*wire.Stage) *strings.Replacer {
-	var pairs []string
+	pairs := f.maskedErrorPairs(stages)
 	for _, s := range stages {
 		if !privacy.ReadsRawData(s.Kind) {
 			continue
@@ -169,7 +169,7 @@ func (f *finder) redactResultsAndAlerts() {
 	// Alerts created below feature level 15 quote errors. The quote may be truncated in the middle of an ID, so the
 	// entire error is removed.
 	for _, a := range slices.Concat(f.view.OpenAlerts(nil), f.view.ResolvedAlerts(nil, 0)) {
-		if text := privacy.HideError(a.Text); text != a.Text {
+		if text := f.redactMaskedIDs(privacy.HideError(a.Text)); text != a.Text {
 			texts.Alerts = append(texts.Alerts, wire.Alert{ID: a.ID, Text: text, Meta: a.Meta})
 		}
 	}
