@@ -34,13 +34,9 @@ and asks for confirmation. Only admins can erase students. See "cohort docs eras
 }
 
 func (p *program) forgetStudents(c *cli.Context) error {
-	var maskers []*mask.Masker
-	for _, ref := range c.StringSlice("mask-key") {
-		key, err := p.maskKey(ref)
-		if err != nil {
-			return usagef("--mask-key: %v", err)
-		}
-		maskers = append(maskers, mask.New(key))
+	maskers, err := p.additionalMaskers(c)
+	if err != nil {
+		return err
 	}
 	api, err := p.client(c)
 	if err != nil {
@@ -113,6 +109,19 @@ func listStudentSites(ctx context.Context, api *client.Client) (sites dataplane.
 		}
 	}
 	return sites, err
+}
+
+// additionalMaskers returns a masker for each --mask-key.
+func (p *program) additionalMaskers(c *cli.Context) ([]*mask.Masker, error) {
+	var maskers []*mask.Masker
+	for _, ref := range c.StringSlice("mask-key") {
+		key, err := p.maskKey(ref)
+		if err != nil {
+			return nil, usagef("--mask-key: %v", err)
+		}
+		maskers = append(maskers, mask.New(key))
+	}
+	return maskers, nil
 }
 
 // maskWithEach returns the masked forms of an ID, by the fingerprint of the key.

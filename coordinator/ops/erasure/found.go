@@ -60,7 +60,11 @@ func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]
 	}
 	defer s.metrics.begin(phaseDatasets)()
 	blobs := &searchedBlobs{Blobs: s.Blobs, view: v}
-	for _, d := range v.Datasets(nil) {
+	datasets, err := searchedDatasets(ctx, blobs)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range datasets {
 		masked := slices.Collect(maps.Keys(whose[d.Mask]))
 		in, err := lake.FindStudents(ctx, blobs, d.ID, masked)
 		if _, lost := errors.AsType[*lostError](err); lost || errors.Is(err, lake.ErrWrittenOff) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -67,13 +68,18 @@ func (f *finder) indexedSegments(ctx context.Context) (segments []wire.AttemptSe
 		}
 		seqs = append(seqs, found...)
 	}
+	return segmentsWith(f.view, seqs), true
+}
+
+// segmentsWith returns, in order, the segments that contain the given log positions.
+func segmentsWith(v *state.View, seqs []uint64) (segments []wire.AttemptSegment) {
 	for _, seq := range seqs {
-		if s, sealed := f.view.SegmentOf(seq); sealed {
+		if s, sealed := v.SegmentOf(seq); sealed {
 			segments = append(segments, s)
 		}
 	}
 	slices.SortFunc(segments, func(a, b wire.AttemptSegment) int { return cmp.Compare(a.First, b.First) })
-	return slices.Compact(segments), true
+	return slices.Compact(segments)
 }
 
 // emptySegment stores a rewritten copy of a segment if the segment contains attempts of erased students. In the copy,

@@ -82,6 +82,8 @@ func New(c Config) service.Service {
 				"Erase students' data and retrain the models that were trained on it").With(route.WritesStudents),
 			route.OnLeader("POST /v1/forgotten/found", route.Admin, route.JSON(s.serveFind),
 				"Preview an erasure: list the data that the cluster holds about students").With(route.ReadsStudents | route.ReadOnly),
+			route.OnLeader("POST /v1/forgotten/export", route.Admin, route.JSON(s.serveStudentData),
+				"Export a student's answers, attempts, group values, features and scores").With(route.ReadsStudents | route.ReadOnly),
 			route.OnLeader("GET /v1/forgotten", route.Admin|route.Worker|route.Coordinator, route.NoBody(s.serveForgotten),
 				"List erased students (as hashes) and the erasure work that remains"),
 			route.OnLeader("POST /v1/coordinators/cleaned", route.Coordinator, route.JSON(s.serveCleanedDisk),
