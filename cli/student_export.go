@@ -14,7 +14,8 @@ func (p *program) studentExportCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.StringFlag{Name: "to", Usage: "output `FILE`, which only you can read (default: stdout)"},
 		&cli.StringSliceFlag{
-			Name: "mask-key", Usage: "additional mask `KEY` that the coordinators do not have, given as env:NAME, file:PATH or vault:PATH#FIELD",
+			Name:  "mask-key",
+			Usage: "additional mask `KEY` that the coordinators do not have, given as env:NAME, file:PATH or vault:PATH#FIELD",
 		},
 		&cli.BoolFlag{Name: "exact", Usage: "treat STUDENT as a full ID, and do not match the names of xAPI accounts"})
 	c := p.commandWithFormats("export", "STUDENT", "write the data that the cluster holds about a student", flags, p.exportStudent, "json")

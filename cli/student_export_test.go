@@ -54,7 +54,8 @@ func TestStudentForget_LeavesTheFeaturesOfARunWithoutTheStudents(t *testing.T) {
 	t.Parallel()
 	c := newSiteCluster(t)
 	compute := func(name, log string) {
-		c.run("job", "run", write(t, "job.yaml", fmt.Sprintf("{name: %s, kind: features, data: {events: %q}}", name, write(t, "log.csv", log))))
+		job := fmt.Sprintf("{name: %s, kind: features, data: {events: %q}}", name, write(t, "log.csv", log))
+		c.run("job", "run", write(t, "job.yaml", job))
 	}
 	others, _ := exportedLog("s0")
 	compute("erased", others+"ada,rare,k0,1,1,x1,north\nada,q1,k1,0,2,x2,north\nben,rare,k0,0,1,x3,north\nben,q2,k2,1,2,x4,north\n")

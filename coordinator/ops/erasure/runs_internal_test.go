@@ -2,7 +2,9 @@ package erasure
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -27,9 +29,23 @@ type storedRuns struct {
 
 type namedHashes = map[string]string
 
+// erasingBlobs is a store that no longer has the files that an erasure has removed.
+type erasingBlobs struct {
+	lake.Blobs
+	isErased func(hash string) bool
+}
+
+func (b erasingBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
+	if b.isErased(hash) {
+		return nil, lake.ErrNotFound
+	}
+	return b.Blobs.Get(ctx, hash)
+}
+
 func newStoredRuns(t *testing.T, level int) *storedRuns {
 	t.Helper()
 	r := &storedRuns{leader: newLeader(t, level), masker: mask.New([]byte(mask.DefaultKey))}
+	r.Blobs = erasingBlobs{Blobs: r.Blobs, isErased: func(hash string) bool { return r.State.Read().IsErased(hash) }}
 	r.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Resources: wire.Resources{Cores: 9}}})
 	return r
 }
