@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"log/slog"
+	"math"
 	"strings"
 	"sync"
 	"time"
@@ -26,11 +27,19 @@ type Appender struct {
 	done   chan struct{}
 
 	mu      sync.Mutex    // guards the fields below
-	waiting []*nats.Msg   // lines not written yet, oldest first
+	waiting []*queuedLine // lines not written yet, oldest first
 	bytes   int           // sum of messageSize over the waiting lines
 	dropped int           // lines that were dropped and not yet reported in a log
 	changed chan struct{} // closed and replaced whenever waiting changes
 }
+
+// queuedLine is a line that waits to be written.
+type queuedLine struct {
+	*nats.Msg
+	index uint64 // an erasure with a higher number deletes the line; notPrivate if no erasure does
+}
+
+const notPrivate = math.MaxUint64
 
 // Limits and timings of an Appender.
 const (
@@ -55,10 +64,16 @@ func StartAppender(ctx context.Context, s *Server, c *Conn, log *slog.Logger) *A
 // Append adds lines to a task's log. It never blocks. If the queue exceeds maxWaiting bytes, the oldest lines are
 // dropped.
 func (a *Appender) Append(job, task string, lines []string) {
+	a.AppendPrivate(job, task, notPrivate, lines)
+}
+
+// AppendPrivate is like Append, for lines that may describe students. If an erasure with a number above index replaces the log stream
+// before the lines are written, ErasedLine is written instead.
+func (a *Appender) AppendPrivate(job, task string, index uint64, lines []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, line := range lines {
-		m := nats.NewMsg(dataplane.LogSubject(job, task))
+		m := &queuedLine{Msg: nats.NewMsg(dataplane.LogSubject(job, task)), index: index}
 		m.Header.Set(headerTask, task)
 		m.Header.Set(jetstream.MsgIDHeader, rand.Text()) // lets JetStream deduplicate retries
 		if len(line) > maxLogLine {
@@ -76,7 +91,7 @@ func (a *Appender) Append(job, task string, lines []string) {
 	a.wakeWaiters()
 }
 
-func messageSize(m *nats.Msg) int { return len(m.Data) + lineBytes }
+func messageSize(m *queuedLine) int { return len(m.Data) + lineBytes }
 
 // wakeWaiters wakes the goroutines in awaitLines. The caller holds mu.
 func (a *Appender) wakeWaiters() {
@@ -126,6 +141,10 @@ func (a *Appender) writeOldest(ctx context.Context) bool {
 	if m == nil || !a.server.Ready() {
 		return false
 	}
+	if a.conn.logUsers.Acquire(ctx, 1) != nil {
+		return false
+	}
+	defer a.conn.logUsers.Release(1)
 	if lost > 0 {
 		gap := nats.NewMsg(m.Subject)
 		gap.Header.Set(headerTask, m.Header.Get(headerTask))
@@ -135,7 +154,7 @@ func (a *Appender) writeOldest(ctx context.Context) bool {
 		}
 		a.log.Warn("log lines were lost: the stream could not accept them", "lines", lost)
 	}
-	if err := a.conn.publish(ctx, m); err != nil {
+	if err := a.writeLine(ctx, m); err != nil {
 		a.log.Debug("a log line is waiting for the stream", "error", err)
 		a.removeWritten(nil, lost)
 		return false
@@ -144,9 +163,30 @@ func (a *Appender) writeOldest(ctx context.Context) bool {
 	return true
 }
 
+// writeLine writes a line, or a notice if the line has missed its erasure. It asks the stream for the latest erasure, because a
+// former leader may not know it yet.
+func (a *Appender) writeLine(ctx context.Context, m *queuedLine) error {
+	if m.index == notPrivate {
+		return a.conn.publish(ctx, m.Msg)
+	}
+	config, err := a.conn.configOf(ctx, dataplane.StreamLogs)
+	if err != nil {
+		return err
+	}
+	erasure := erasureOf(config.Metadata)
+	if m.index >= erasure {
+		return a.conn.publish(ctx, m.Msg)
+	}
+	notice := nats.NewMsg(m.Subject)
+	notice.Header.Set(headerTask, m.Header.Get(headerTask))
+	notice.Header.Set(jetstream.MsgIDHeader, fmt.Sprint(m.Subject, "/", erasure)) // JetStream drops the task's further notices
+	notice.Data = []byte(ErasedLine)
+	return a.conn.publish(ctx, notice)
+}
+
 // oldest returns the oldest waiting line and the number of dropped lines that have not been reported. It returns nil if
 // no line is waiting.
-func (a *Appender) oldest() (m *nats.Msg, lost int) {
+func (a *Appender) oldest() (m *queuedLine, lost int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.waiting) == 0 {
@@ -157,7 +197,7 @@ func (a *Appender) oldest() (m *nats.Msg, lost int) {
 
 // removeWritten removes m from the queue, unless m is nil or Append has already dropped it. It also subtracts from
 // a.dropped the lines that the caller has just reported in the log.
-func (a *Appender) removeWritten(m *nats.Msg, reported int) {
+func (a *Appender) removeWritten(m *queuedLine, reported int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.dropped -= reported

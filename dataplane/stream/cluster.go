@@ -184,7 +184,7 @@ func (s *Server) moveOfflineReplicas(ctx context.Context, offline string) error 
 	if offline == "" {
 		return nil
 	}
-	for _, name := range []string{dataplane.StreamShards, dataplane.StreamLogs} {
+	for _, name := range []string{dataplane.StreamShards, dataplane.StreamLogs, streamArchive} {
 		err := s.request(ctx, fmt.Sprintf(server.JSApiStreamRemovePeerT, name), server.JSApiStreamRemovePeerRequest{Peer: offline})
 		if err != nil && !server.IsNatsErr(err, server.JSClusterPeerNotMemberErr, server.JSStreamNotFoundErr) {
 			return fmt.Errorf("stream server: move a replica of %s: %w", name, err)

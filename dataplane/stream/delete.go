@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -36,22 +35,13 @@ func (c *Conn) countMessages(ctx context.Context, stream, pattern string) (map[s
 
 // DeleteLogs deletes the logs of every job that is not in the list returned by the jobs callback. It calls the callback
 // after listing the logs, so that a job that starts in between keeps its logs. Deleted lines can remain in the stream's
-// files, so those for which isPrivate returns true are overwritten first.
+// files, so those for which isPrivate returns true are overwritten first. isPrivate may be nil.
 func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string, isPrivate func(text string) bool) error {
-	held, err := c.countMessages(ctx, dataplane.StreamLogs, dataplane.LogSubjects())
+	orphans, err := c.findOrphans(ctx, dataplane.StreamLogs, "", jobs)
 	if err != nil {
 		return err
 	}
-	known := map[string]bool{}
-	for _, job := range jobs() {
-		known[dataplane.JobLogSubject(job)] = true
-	}
-	for subject := range held {
-		ofJob := subject[:strings.LastIndexByte(subject, '.')] + ".*"
-		if known[ofJob] {
-			continue
-		}
-		known[ofJob] = true
+	for ofJob := range orphans {
 		if err := c.erasePrivateLines(ctx, ofJob, isPrivate); err != nil {
 			return err
 		}
@@ -59,10 +49,38 @@ func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string, isPrivate f
 			return err
 		}
 	}
+	orphans, err = c.findOrphans(ctx, streamArchive, archivePrefix, jobs)
+	if err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
+		return err
+	}
+	for ofJob := range orphans {
+		if err := c.purge(ctx, streamArchive, jetstream.WithPurgeSubject(ofJob)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
+// findOrphans returns the subject patterns of the deleted jobs in a stream. prefix precedes the subjects of logs in that stream.
+func (c *Conn) findOrphans(ctx context.Context, stream, prefix string, jobs func() []string) (map[string]bool, error) {
+	held, err := c.countMessages(ctx, stream, prefix+dataplane.LogSubjects())
+	if err != nil {
+		return nil, err
+	}
+	orphans := map[string]bool{}
+	for subject := range held {
+		orphans[jobPatternOf(subject)] = true
+	}
+	for _, job := range jobs() {
+		delete(orphans, prefix+dataplane.JobLogSubject(job))
+	}
+	return orphans, nil
+}
+
 func (c *Conn) erasePrivateLines(ctx context.Context, subject string, isPrivate func(text string) bool) error {
+	if isPrivate == nil {
+		return nil
+	}
 	for m, err := range c.messages(ctx, dataplane.StreamLogs, subject, 1) {
 		if err == nil && isPrivate(string(m.Data)) {
 			err = c.EraseLogLine(ctx, m.Sequence)

@@ -38,9 +38,9 @@ func (s *Server) stopIfDiskFull() error {
 	return nil
 }
 
-// streamSizes returns the maximum sizes of the two streams in bytes. Together they use at most five eighths of the
-// available space, because the Raft log and the blobs are usually on the same disk. In a cluster, the disk of the
-// member that creates the streams determines the sizes. They are powers of two, so that they rarely change.
+// streamSizes returns the maximum sizes in bytes of the shard stream, and of each of the two log streams. Together they use
+// at most five eighths of the available space, because the Raft log and the blobs are usually on the same disk. In a cluster, the
+// disk of the member that creates the streams determines the sizes. They are powers of two, so that they rarely change.
 func (s *Server) streamSizes() (shards, logs int64) {
 	room, err := freeBytes(s.c.Dir)
 	running := s.running()
@@ -50,7 +50,7 @@ func (s *Server) streamSizes() (shards, logs int64) {
 	if info, err := running.Jsz(&server.JSzOptions{}); err == nil {
 		room += int64(info.Store)
 	}
-	return min(shardBytes, powerOfTwo(room/2)), min(logBytes, powerOfTwo(room/8))
+	return min(shardBytes, powerOfTwo(room/2)), min(logBytes, powerOfTwo(room/16))
 }
 
 // powerOfTwo rounds n down to a power of two, and returns at least 1.

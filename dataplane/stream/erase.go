@@ -13,7 +13,7 @@ import (
 	"cohort/dataplane"
 )
 
-// keyErased is the metadata key under which the shard stream records the number of its last erasure.
+// keyErased is the metadata key under which a stream records the number of its last erasure.
 const keyErased = "cohort-erased"
 
 // EraseShards deletes all shards that were published before a student erasure. The argument erasure is that erasure's
@@ -40,7 +40,7 @@ func (s *Server) EraseShards(ctx context.Context, erasure uint64) error {
 	if err := conn.replaceStream(ctx, config, erasure); err != nil {
 		return fmt.Errorf("erase shards: %w", err)
 	}
-	return s.checkErased(erasure)
+	return s.checkErased(dataplane.StreamShards, erasure)
 }
 
 // replaceStream deletes and recreates a stream, unless it has already been replaced for this erasure or a later one.
@@ -66,23 +66,23 @@ func erasureOf(metadata map[string]string) uint64 {
 	return number
 }
 
-// checkErased returns an error while this server still has the shard stream from before the erasure, or files of
-// deleted streams.
-func (s *Server) checkErased(erasure uint64) error {
+// checkErased returns an error while this server still has the named stream from before the erasure, or files of
+// deleted streams. The caller holds configMu.
+func (s *Server) checkErased(name string, erasure uint64) error {
 	running := s.running()
 	if running == nil {
 		return errNotRunning
 	}
 	info, err := running.Jsz(&server.JSzOptions{Accounts: true, Streams: true, Config: true, RaftGroups: true})
 	if err != nil {
-		return fmt.Errorf("erase shards: %w", err)
+		return fmt.Errorf("erase stream %s: %w", name, err)
 	}
 	groups := map[string]bool{}
 	for _, account := range info.AccountDetails {
 		for _, stream := range account.Streams {
 			groups[stream.RaftGroup] = true
-			if stream.Name == dataplane.StreamShards && (stream.Config == nil || erasureOf(stream.Config.Metadata) < erasure) {
-				return errors.New("erase shards: this server has not caught up with the others yet")
+			if stream.Name == name && (stream.Config == nil || erasureOf(stream.Config.Metadata) < erasure) {
+				return fmt.Errorf("erase stream %s: this server has not caught up with the others yet", name)
 			}
 		}
 	}
@@ -95,7 +95,7 @@ func (s *Server) checkErased(erasure uint64) error {
 		}
 	}
 	if len(deleted) > 0 {
-		return fmt.Errorf("erase shards: %s belongs to a deleted stream; if this error persists, stop this coordinator and remove that path", deleted[0])
+		return fmt.Errorf("%s belongs to a deleted stream; if this error persists, stop this coordinator and remove that path", deleted[0])
 	}
 	return errors.Join(err1, err2)
 }

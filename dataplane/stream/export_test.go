@@ -3,11 +3,13 @@ package stream
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
 
 	"cohort/dataplane"
 )
@@ -20,8 +22,11 @@ func (s *Server) Copied(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	for _, name := range []string{dataplane.StreamShards, dataplane.StreamLogs} {
+	for _, name := range []string{dataplane.StreamShards, dataplane.StreamLogs, streamArchive} {
 		stream, err := conn.js.Stream(ctx, name)
+		if name == streamArchive && errors.Is(err, jetstream.ErrStreamNotFound) {
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -73,3 +78,8 @@ func (s *Server) ClusterSize() int { return s.clusterInfo().Size }
 
 // SetMoveTime replaces moveTime.
 func (s *Server) SetMoveTime(d time.Duration) { s.moveTime = d }
+
+// DeleteLogStream does the first half of the log stream's replacement.
+func (c *Conn) DeleteLogStream(ctx context.Context) error {
+	return c.js.DeleteStream(ctx, dataplane.StreamLogs)
+}

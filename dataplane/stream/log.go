@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,10 +17,10 @@ import (
 
 // LogEntry is one line of a task's log.
 type LogEntry struct {
-	Seq  uint64
-	Time int64 // Unix milliseconds
-	Task string
-	Text string
+	Seq  uint64 `json:"seq"`
+	Time int64  `json:"time_ms"` // Unix milliseconds
+	Task string `json:"task"`
+	Text string `json:"text"`
 }
 
 // Headers of a log line. headerTask holds the task's name, because the subject has only its escaped form. headerTime
@@ -53,24 +54,53 @@ func (c *Conn) ReadLog(ctx context.Context, job string, from uint64, limit int, 
 	defer notifications.Unsubscribe() //nolint:errcheck // closing the connection also ends the subscription
 	next = max(from, 1)
 	for end := time.Now().Add(wait); ; {
-		for m, err := range c.messages(ctx, dataplane.StreamLogs, subject, next) {
-			if err != nil {
-				return lines, next, fmt.Errorf("read log: %w", err)
-			}
-			lines = append(lines, readEntry(m))
-			next = m.Sequence + 1
-			if len(lines) == limit {
-				break
-			}
+		lines, err = c.readLines(ctx, job, next, limit)
+		if err != nil {
+			return nil, next, fmt.Errorf("read log: %w", err)
+		}
+		if len(lines) > 0 {
+			return lines, lines[len(lines)-1].Seq + 1, nil
 		}
 		left := time.Until(end)
-		if len(lines) > 0 || left <= 0 || ctx.Err() != nil {
-			return lines, next, nil
+		if left <= 0 || ctx.Err() != nil {
+			return nil, next, nil
 		}
 		if err := awaitMessage(ctx, notifications, min(left, pollInterval)); err != nil {
 			return nil, next, fmt.Errorf("read log: %w", err)
 		}
 	}
+}
+
+// readLines reads up to limit lines of a job, first from the archive and then from the log stream.
+func (c *Conn) readLines(ctx context.Context, job string, from uint64, limit int) (lines []LogEntry, err error) {
+	if !c.nc.IsConnected() {
+		return nil, errNotRunning
+	}
+	if err := c.logUsers.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer c.logUsers.Release(1)
+	config, err := c.configOf(ctx, dataplane.StreamLogs)
+	if err != nil {
+		return nil, err
+	}
+	if erasureOf(config.Metadata) > 0 && from < config.FirstSeq {
+		if lines, err = c.readArchive(ctx, job, from, limit); err != nil {
+			return nil, err
+		}
+		// During an erasure, the archive has copies of lines that are still in the log stream.
+		lines = slices.DeleteFunc(lines, func(line LogEntry) bool { return line.Seq >= config.FirstSeq })
+	}
+	for m, err := range c.messages(ctx, dataplane.StreamLogs, dataplane.JobLogSubject(job), from) {
+		if err != nil {
+			return nil, err
+		}
+		if len(lines) == limit {
+			break
+		}
+		lines = append(lines, readEntry(m))
+	}
+	return lines, nil
 }
 
 // awaitMessage waits until the subscription has a message, the timeout has passed or ctx has ended.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -61,6 +62,18 @@ const firstClusterSeq = 1 << 40
 func (c *Conn) makeStreams(ctx context.Context, replicas int, joined bool, shardSize, logSize int64) error {
 	ctx, cancel := context.WithTimeout(ctx, streamTimeout)
 	defer cancel()
+	if err := c.makeStream(ctx, shardConfig(replicas, shardSize)); err != nil {
+		return fmt.Errorf("make the shard stream: %w", err)
+	}
+	if err := c.makeLogStreams(ctx, replicas, joined, logSize); err != nil {
+		return fmt.Errorf("make the log streams: %w", err)
+	}
+	return nil
+}
+
+// makeLogStreams creates or updates the log stream. If an erasure has created the archive, it updates the archive too, and a new
+// log stream continues the archive's sequence numbers.
+func (c *Conn) makeLogStreams(ctx context.Context, replicas int, joined bool, logSize int64) error {
 	logs := jetstream.StreamConfig{
 		Name: dataplane.StreamLogs, Subjects: []string{dataplane.LogSubjects()}, Replicas: replicas,
 		MaxBytes: logSize, MaxAge: logAge, MaxMsgsPerSubject: logLines,
@@ -68,16 +81,46 @@ func (c *Conn) makeStreams(ctx context.Context, replicas int, joined bool, shard
 	if joined {
 		logs.FirstSeq = firstClusterSeq
 	}
-	for _, s := range []jetstream.StreamConfig{shardConfig(replicas, shardSize), logs} {
-		if err := c.makeStream(ctx, s); err != nil {
-			return fmt.Errorf("make stream %s: %w", s.Name, err)
-		}
+	archive, err := c.configOf(ctx, streamArchive)
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		return c.makeStream(ctx, logs)
 	}
-	return nil
+	if err != nil {
+		return err
+	}
+	first, _ := strconv.ParseUint(archive.Metadata[keyFirstSeq], 10, 64) // 0 until the log stream is first replaced
+	logs.FirstSeq = max(logs.FirstSeq, first)
+	logs.Metadata = archive.Metadata
+	if err := c.makeStream(ctx, archiveConfig(replicas, logSize)); err != nil {
+		return err
+	}
+	return c.makeStream(ctx, logs)
+}
+
+// configOf returns the current configuration of a stream.
+func (c *Conn) configOf(ctx context.Context, name string) (jetstream.StreamConfig, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	s, err := c.js.Stream(ctx, name)
+	if err != nil {
+		return jetstream.StreamConfig{}, err
+	}
+	return s.CachedInfo().Config, nil
+}
+
+// setMetadata replaces the metadata of a stream.
+func (c *Conn) setMetadata(ctx context.Context, name string, metadata map[string]string) error {
+	config, err := c.configOf(ctx, name)
+	if err != nil {
+		return err
+	}
+	config.Metadata = metadata
+	_, err = c.js.UpdateStream(ctx, config)
+	return err
 }
 
 // makeStream creates a stream or updates its configuration. An update replaces the whole configuration, so makeStream
-// copies the existing metadata, which records the last erasure.
+// copies the existing metadata and first sequence number, which the last erasure has set.
 func (c *Conn) makeStream(ctx context.Context, config jetstream.StreamConfig) error {
 	old, err := c.js.Stream(ctx, config.Name)
 	if err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
@@ -85,6 +128,7 @@ func (c *Conn) makeStream(ctx context.Context, config jetstream.StreamConfig) er
 	}
 	if err == nil {
 		config.Metadata = old.CachedInfo().Config.Metadata
+		config.FirstSeq = old.CachedInfo().Config.FirstSeq
 	}
 	_, err = c.js.CreateOrUpdateStream(ctx, config)
 	return err
@@ -131,35 +175,68 @@ func (s *Server) moveLogs(ctx context.Context, to *Conn) error {
 		return err
 	}
 	defer from.Close()
-	if err := from.moveLines(ctx, to, s.c.Name); err != nil {
+	if err := from.moveArchive(ctx, to, s.c.Name); err != nil {
+		return err
+	}
+	if err := from.moveMessages(ctx, to, dataplane.StreamLogs, s.c.Name); err != nil {
 		return err
 	}
 	stopServer(alone)
 	return os.RemoveAll(old)
 }
 
+// moveArchive moves the archive, if there is one, to another server. It also copies the number of the log stream's last erasure, so
+// that the erasure is not repeated.
+func (c *Conn) moveArchive(ctx context.Context, to *Conn, origin string) error {
+	last, err := c.configOf(ctx, streamArchive)
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	logs, err := c.configOf(ctx, dataplane.StreamLogs)
+	if err == nil {
+		last = logs // the archive also records an erasure that was interrupted before the replacement
+	} else if !errors.Is(err, jetstream.ErrStreamNotFound) {
+		return err
+	}
+	target, err := to.configOf(ctx, dataplane.StreamLogs)
+	if err != nil {
+		return err
+	}
+	if err := to.makeStream(ctx, archiveConfig(target.Replicas, target.MaxBytes)); err != nil {
+		return err
+	}
+	if err := c.moveMessages(ctx, to, streamArchive, origin); err != nil {
+		return err
+	}
+	return to.setMetadata(ctx, dataplane.StreamLogs, last.Metadata)
+}
+
 // moveBatch is the number of lines that are moved before they are purged from the old stream. If a move is interrupted
 // for longer than JetStream's deduplication window, up to this many lines may be duplicated.
 const moveBatch = 1000
 
-// moveLines moves all log lines to another server, oldest first. origin is this server's name. It is part of each
+// moveMessages moves a stream's messages to another server, oldest first. origin is this server's name. It is part of each
 // message ID, so that lines from different servers are not mistaken for duplicates.
-func (c *Conn) moveLines(ctx context.Context, to *Conn, origin string) error {
-	for m, err := range c.messages(ctx, dataplane.StreamLogs, dataplane.LogSubjects(), 1) {
+func (c *Conn) moveMessages(ctx context.Context, to *Conn, name, origin string) error {
+	for m, err := range c.messages(ctx, name, ">", 1) {
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		line := &nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data}
+		line := &nats.Msg{Subject: m.Subject, Header: nats.Header{}, Data: m.Data}
+		maps.Copy(line.Header, m.Header)
 		line.Header.Set(headerTime, strconv.FormatInt(m.Time.UnixMilli(), 10))
 		line.Header.Set(jetstream.MsgIDHeader, fmt.Sprint(origin, "/", m.Sequence)) // lets JetStream deduplicate retries
 		if err := to.publish(ctx, line); err != nil {
 			return err
 		}
 		if m.Sequence%moveBatch == 0 {
-			if err := c.purge(ctx, dataplane.StreamLogs, jetstream.WithPurgeSequence(m.Sequence+1)); err != nil {
+			if err := c.purge(ctx, name, jetstream.WithPurgeSequence(m.Sequence+1)); err != nil {
 				return err
 			}
 		}

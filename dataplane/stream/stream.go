@@ -13,6 +13,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"golang.org/x/sync/semaphore"
 
 	"cohort/dataplane"
 )
@@ -28,15 +29,17 @@ const (
 	logBytes   = 1 << 30
 	logAge     = 30 * 24 * time.Hour
 
-	// maxStore is JetStream's storage limit. It leaves room for a second shard stream. An erasure replaces that stream,
-	// and a member that is down at the time keeps its disk reservation for the old one.
-	maxStore = 2 * (shardBytes + logBytes)
+	// maxStore is JetStream's storage limit. It leaves room for a second set of streams. An erasure replaces streams, and a
+	// member that is down at the time keeps its disk reservation for the old streams.
+	maxStore = 2 * (shardBytes + 2*logBytes)
 )
 
 // Conn is a connection to a server. It reconnects automatically, and is safe for concurrent use.
 type Conn struct {
 	nc *nats.Conn
 	js jetstream.JetStream
+
+	logUsers *semaphore.Weighted // a read or write of the log stream holds one unit, and its replacement holds all units
 }
 
 // Timeouts for a single attempt.
@@ -68,7 +71,7 @@ func connectNATS(url string, log *slog.Logger, options ...nats.Option) (*Conn, e
 		nc.Close()
 		return nil, fmt.Errorf("stream: %w", err)
 	}
-	return &Conn{nc, js}, nil
+	return &Conn{nc: nc, js: js, logUsers: semaphore.NewWeighted(allLogUsers)}, nil
 }
 
 // Close ends the connection.
