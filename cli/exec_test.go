@@ -90,8 +90,11 @@ func TestExec_RunsGraphOfCommands(t *testing.T) {
 	}
 	// A failing command's error becomes the job's error.
 	o = cohort(t, "name: bad\nkind: graph\nstages: [{name: s, kind: exec, retries: -1, exec: {command: [sh, -c, 'echo broken >&2; exit 3']}}]\n", nil,
-		"job", "run", "-", "-q", "--addr", addr)
-	o.expect(t, 8, `stage s failed: exec: sh -c "echo broken >&2; exit 3": exit code 3: broken`)
+		"job", "run", "-", "--addr", addr)
+	o.expect(t, 8, `stage s failed: exec: sh -c "echo broken >&2; exit 3": exit code 3; "cohort job logs" shows`)
+	poll.Until(t, "the command's last output", func() bool {
+		return strings.Contains(cohort(t, "", nil, "job", "wait", "bad", "--addr", addr).err, "err | broken")
+	})
 	o = cohort(t, "name: bad\nkind: graph\nstages: [{name: s, kind: exec, retries: -1, timeout: 200ms, exec: {command: [sh, -c, 'sleep 100 & setsid sleep 100']}}]\n", nil,
 		"job", "run", "-", "-q", "--addr", addr)
 	o.expect(t, 8, "stage s failed: stage s took longer than 200ms")

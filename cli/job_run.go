@@ -125,6 +125,7 @@ func (p *program) followToEnd(ctx context.Context, api *client.Client, id string
 		p.printDeploymentOf(ctx, api, j)
 	}
 	p.warnOfFailedGates(ctx, api, j)
+	p.printFailedOutput(ctx, api, j)
 	return jobError(j)
 }
 

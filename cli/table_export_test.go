@@ -199,9 +199,7 @@ func TestExport_IsHiddenFromViewersAndHonoursErasure(t *testing.T) {
 	if got := string(c.get(viewer, "/v1/features/kept/tables/users?format=csv")); strings.Contains(got, masked) {
 		t.Errorf("a viewer got the features %.200q", got)
 	}
-	if got := string(c.get(viewer, "/v1/jobs/kept/logs")); !strings.Contains(got, "out | harmless") || !strings.Contains(got, privacy.HiddenConsole) {
-		t.Errorf("a viewer got the log %s, want the harmless output and a notice", got)
-	}
+	checkConsoleReplaced(t, string(c.get(viewer, "/v1/jobs/kept/logs")), privacy.HiddenConsole)
 
 	c.run("job", "delete", strings.Fields(c.run("job", "list", "-q").out)[0]).expect(t, 0, "")
 	c.run("student", "forget", c.student).expect(t, 0, "")
@@ -210,15 +208,23 @@ func TestExport_IsHiddenFromViewersAndHonoursErasure(t *testing.T) {
 	}
 	c.forget()
 	c.checkErased("after the erasure")
-	if got := c.run("job", "logs", "kept").out; !strings.Contains(got, "out | harmless") || strings.Contains(got, "out | predicted") {
-		t.Errorf("got the log %s, want the erasure to keep only the harmless output", got)
-	}
+	checkConsoleReplaced(t, c.run("job", "logs", "kept").out, "was deleted, because a student was erased")
 	if got := strings.Count(c.run("data", "export", "kept").out, "\n"); got != 1+59*12 {
 		t.Errorf("got %d lines after the erasure, want the answers of 59 students", got)
 	}
 	want := []string{"stage first: answers", "stage first: answers", "download: answers", "download: feature table users"}
 	if diff := cmp.Diff(want, c.certifiedExports()); diff != "" {
 		t.Errorf("exports in the certificate (-want +got):\n%s", diff)
+	}
+}
+
+// checkConsoleReplaced checks that a pipeline's log has a notice instead of any console output, and still has the training's lines.
+func checkConsoleReplaced(t *testing.T, log, notice string) {
+	t.Helper()
+	for text, want := range map[string]bool{wire.StdoutPrefix: false, wire.StderrPrefix: false, notice: true, "epoch done": true} {
+		if got := strings.Contains(log, text); got != want {
+			t.Errorf("log contains %q = %t, want %t:\n%s", text, got, want, log)
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
@@ -279,14 +280,14 @@ func commands(t *testing.T, w *wrongs) []wrongInput {
 	token := fmt.Sprintf(", env: ['TOKEN=file:%s']", w.file(t, "token", hidden))
 	return []wrongInput{
 		{"not_allowed", "kind: graph\nstages: [{name: s, kind: exec, exec: {command: [python3, x]}}]\n", 8, `program "python3" is not allowed on this worker; allowed: sh`},
-		{"fails", exec("echo no luck >&2; exit 7", "", ""), 8, "exit code 7: no luck"},
-		{"tells_its_secret", exec("echo $TOKEN >&2; exit 3", token, ""), 8, "exit code 3: ***"},
+		{"fails", exec("echo no luck >&2; exit 7", "", ""), 8, "exit code 7" + privacy.LogHint},
+		{"tells_its_secret", exec("echo $TOKEN >&2; exit 3", token, ""), 8, "exit code 3" + privacy.LogHint},
 		{"no_secret", exec("true", ", env: ['TOKEN=env:COHORT_NOT_SET']", ""), 8, "has no COHORT_NOT_SET"},
 		{"forks_and_hangs", exec("(sleep 300 &); setsid sleep 300 & sleep 300", "", ", timeout: 500ms"), 8, "stage s took longer than 500ms"},
 		{"too_much_memory", exec("exec tail -n 1 /dev/zero", ", memory_mb: 256", ""), 8, "the command exceeded the 256 MB that exec.memory_mb allows"},
 		{"no_output", exec("true", ", outputs: [o]", ""), 8, "output o: the command exited with status 0 but did not create this output file"},
 		{"link_outside", exec("ln -s /etc/passwd o", ", outputs: [o]", ""), 8, "the output is a link that points outside the command's directory"},
-		{"binary_garbage", exec(`printf 'red \033[31m \377\001 ink' >&2; exit 1`, "", ""), 8, "exit code 1: red"},
+		{"binary_garbage", exec(`printf 'red \033[31m \377\001 ink' >&2; exit 1`, "", ""), 8, "exit code 1" + privacy.LogHint},
 		{"killed", exec("kill -9 $$", "", ""), 8, "ended by signal 9 (killed)"},
 	}
 }

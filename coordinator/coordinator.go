@@ -322,7 +322,7 @@ func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error
 	m.Plan = plan
 	if c.Stream != nil {
 		n.streams, err = joblogs.Open(ctx, joblogs.Config{
-			ID: c.ID, Server: c.Stream, Consensus: n.consensus, Leads: n.leader.Leads, Log: n.core.Log,
+			ID: c.ID, Server: c.Stream, Consensus: n.consensus, State: n.core.State, Leads: n.leader.Leads, Log: n.core.Log,
 			Gossip: func() []gossip.Member { return n.members.GossipMembers() },
 		})
 		if err != nil {

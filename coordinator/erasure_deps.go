@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/ops/erasure"
 	"cohort/coordinator/ops/retention"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // erasureLog implements erasure.AttemptLog.
@@ -126,7 +127,7 @@ func (d erasureDisk) eraseJobLogLines(ctx context.Context, v *state.View, _ uint
 	if d.node.streams == nil {
 		return nil
 	}
-	if d.node.streams.Leads() {
+	if d.node.streams.Leads() && v.Level() < featurelevel.CompleteErasure {
 		if err := d.retention.DeleteOrphanedLogs(ctx); err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ func clearExec(dataDir string) (string, error) {
 		return dir, nil //nolint:nilerr // there is nothing to clear
 	}
 	supervise.Sweep(dir)
-	if err := os.RemoveAll(dir); err != nil {
+	if err := supervise.RemoveDir(dir); err != nil {
 		return "", fmt.Errorf("worker: cannot clear the directory for exec stages: %w", err)
 	}
 	return dir, nil

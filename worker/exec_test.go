@@ -87,6 +87,12 @@ func TestExec_RunsCommandWhenAllowed(t *testing.T) {
 	if err := os.MkdirAll(left, 0o700); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.Mkdir(filepath.Join(left, "rows"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chmod(left, 0o500); err != nil {
+		t.Fatal(err)
+	}
 	orphan := exec.CommandContext(t.Context(), "sleep", "100") // exits after 100 s, so the test cannot hang forever
 	orphan.Env = []string{supervise.Mark + "=" + left}
 	if err := orphan.Start(); err != nil {

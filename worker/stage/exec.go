@@ -8,18 +8,15 @@ import (
 	"syscall"
 	"time"
 
+	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/worker/supervise"
 	"cohort/worker/task"
 )
 
-// Limits on the parts of a command's error message.
-const (
-	maxCommand    = 200 // maximum bytes of the command line
-	lastLines     = 5   // maximum lines of standard error
-	maxLastOutput = 600 // maximum total bytes of those lines
-)
+// maxCommand is the maximum length of a command line in an error message, in bytes.
+const maxCommand = 200
 
 // runExec runs a command in a new directory that contains the inputs, and stores the output files that the command
 // creates there. The command's stdout and stderr become the task's log. If ctx ends, runExec returns its cause.
@@ -69,7 +66,7 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	}
 	prefix := "exec: " + formatCommand(s.Command, secrets)
 	if err == nil {
-		err = commandError(outcome, s, c)
+		err = commandError(outcome, s)
 	}
 	if err != nil {
 		return r, fmt.Errorf("%s: %w", prefix, err)
@@ -103,8 +100,9 @@ func formatCommand(command []string, secrets [][]byte) string {
 	return strings.ToValidUTF8(b.String(), "\uFFFD")
 }
 
-// commandError returns the error of a command that failed, or nil.
-func commandError(o supervise.Outcome, s wire.ExecSettings, c *console) error {
+// commandError returns the error of a command that failed, or nil. The error quotes no output, because errors reach viewers and
+// alerts, and outlive an erasure.
+func commandError(o supervise.Outcome, s wire.ExecSettings) error {
 	var text string
 	switch {
 	case o.Error != "":
@@ -120,11 +118,5 @@ func commandError(o supervise.Outcome, s wire.ExecSettings, c *console) error {
 	default:
 		return nil
 	}
-	if s.Private { // errors reach viewers and alerts, and outlive an erasure
-		return errors.New(text + `; "cohort job logs" shows the command's output`)
-	}
-	if last := c.err.lastOutput(); last != "" {
-		text += ": " + last
-	}
-	return errors.New(text)
+	return errors.New(text + privacy.LogHint)
 }

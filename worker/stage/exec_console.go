@@ -106,11 +106,10 @@ func (c *console) close() {
 
 // outputStream is one of a command's two output streams. Only one goroutine writes to it.
 type outputStream struct {
-	console   *console
-	prefix    string   // prefix of its log lines
-	maxLine   int      // bytes kept per line; exceeds the logged length, so that a secret that straddles the cut is still redacted
-	line      []byte   // the current line, so far
-	lastLines []string // the most recent lines, for the error message if the command fails
+	console *console
+	prefix  string // prefix of its log lines
+	maxLine int    // bytes kept per line; exceeds the logged length, so that a secret that straddles the cut is still redacted
+	line    []byte // the current line, so far
 }
 
 // lineEnds are the characters that end a line. Progress bars use \r.
@@ -174,10 +173,6 @@ func (p *outputStream) endLine() {
 	if cut {
 		line += "…"
 	}
-	p.lastLines = append(p.lastLines, line)
-	if len(p.lastLines) > lastLines {
-		p.lastLines = p.lastLines[1:]
-	}
 	p.console.add(p.prefix + line)
 }
 
@@ -190,15 +185,4 @@ func legibleText(b []byte) string {
 		}
 		return r
 	}, strings.ToValidUTF8(string(b), "\uFFFD"))
-}
-
-// lastOutput returns the stream's last lines, joined into one line.
-func (p *outputStream) lastOutput() string {
-	p.console.mu.Lock()
-	defer p.console.mu.Unlock()
-	text := strings.Join(p.lastLines, " / ")
-	if over := len(text) - maxLastOutput; over > 0 {
-		text = "…" + strings.ToValidUTF8(text[over:], "")
-	}
-	return text
 }

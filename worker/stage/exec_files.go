@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/worker/supervise"
 	"cohort/worker/task"
 )
 
@@ -175,21 +176,10 @@ func explainOutputError(err error) error {
 	return err
 }
 
-// remove deletes the directory. If that fails, it makes the subdirectories writable and tries again, because the
-// command may have created read-only directories.
+// remove deletes the directory.
 func (w *workDir) remove(log *slog.Logger) {
 	_ = w.root.Close()
-	err := os.RemoveAll(w.dir)
-	if err != nil {
-		_ = filepath.WalkDir(w.dir, func(p string, d fs.DirEntry, _ error) error {
-			if d != nil && d.IsDir() {
-				return os.Chmod(p, 0o700) //nolint:gosec // the worker owns the directory
-			}
-			return nil
-		})
-		err = os.RemoveAll(w.dir)
-	}
-	if err != nil {
+	if err := supervise.RemoveDir(w.dir); err != nil {
 		log.Warn("could not remove the command's directory", "dir", w.dir, "error", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -90,7 +91,7 @@ func TestExec_ExplainsCommandFailures(t *testing.T) {
 		fatal    bool
 		want     string
 	}{
-		"exit_code":    {script("echo one >&2; echo; echo two >&2; exit 3"), nil, false, `exec: sh -c "echo one >&2; echo; echo two >&2; exit 3": exit code 3: one / two`},
+		"exit_code":    {script("echo one >&2; exit 3"), nil, false, `exec: sh -c "echo one >&2; exit 3": exit code 3` + privacy.LogHint},
 		"signal":       {script("kill -9 $$"), nil, false, "ended by signal 9 (killed)"},
 		"no_output":    {script("echo x > other", "out"), nil, false, "output out: the command exited with status 0 but did not create this output file"},
 		"folder":       {script("mkdir out", "out"), nil, false, "output out: the command's output is not a regular file"},
@@ -225,7 +226,7 @@ func TestExec_RedactsSecretsInLogsAndErrors(t *testing.T) {
 	s := script(`echo "a $A b $B"; echo "$D"; printf '%02040d%s%s\n' 0 "$C" "$A"; echo "$C"; printf '%05044d%s\n' 0 "$A"; echo "it was $A" >&2; exit 1 # s3cr3t`)
 	s.Env = []string{"A=env:TEST_SECRET_0", "B=env:TEST_SECRET_1", "C=env:TEST_SECRET_2", "D=file:" + file}
 	_, err := b.run(stagekind.Exec, s, nil)
-	if err == nil || !strings.Contains(err.Error(), "exit code 1: it was ***") {
+	if err == nil || !strings.HasSuffix(err.Error(), "exit code 1"+privacy.LogHint) {
 		t.Fatalf("error %v", err)
 	}
 	lines := b.commandLines()
@@ -234,6 +235,9 @@ func TestExec_RedactsSecretsInLogsAndErrors(t *testing.T) {
 		if strings.Contains(all, secret) {
 			t.Errorf("%q is in %s", secret, all)
 		}
+	}
+	if want := "err | it was ***"; !slices.Contains(lines, want) {
+		t.Errorf("lines = %q, want %q among them", lines, want)
 	}
 	if !slices.Contains(lines, "out | a *** b ***") || !slices.Contains(lines, "out | ***") {
 		t.Errorf("lines %q", lines)

@@ -116,8 +116,8 @@ type RoundRequests interface {
 
 // Logs stores the output of tasks.
 type Logs interface {
-	// Append adds lines to the log of a task's job.
-	Append(ctx context.Context, task string, lines []string) error
+	// Append adds lines to the log of a task's job. Private lines are deleted by every erasure after the Raft index.
+	Append(ctx context.Context, task string, index uint64, lines []string) error
 	// Read returns the lines of a job's log, starting at the sequence number from. If there are none yet, it blocks for
 	// up to wait.
 	Read(ctx context.Context, job string, from uint64, wait time.Duration) (wire.LogsReply, error)

@@ -103,5 +103,7 @@ func (a *api) setNodeStatus(to wire.NodeStatus) route.Handler {
 func (a *api) listAssignments(r *http.Request, v *state.View, on *state.Watch) (wire.TasksReply, error) {
 	id := r.PathValue("node")
 	session := r.URL.Query().Get("session")
-	return wire.TasksReply{Index: v.Index(), Assignments: v.Assignments(on, id, session)}, nil
+	assignments := v.Assignments(on, id, session)
+	err := markCommandsPrivate(assignments)
+	return wire.TasksReply{Index: v.Index(), Assignments: assignments}, err
 }

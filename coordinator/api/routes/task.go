@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 )
@@ -26,6 +27,7 @@ func (a *api) reportResult(r *http.Request, q wire.TaskResult) (wire.Outcome, er
 	if err := a.signModel(r.Context(), &q); err != nil {
 		return wire.Outcome{}, err
 	}
+	q.Error = privacy.CutConsoleOutput(q.Error)
 	return a.propose(r, wire.CmdTaskResult, q)
 }
 
@@ -44,12 +46,13 @@ func (a *api) putCheckpoint(r *http.Request, q wire.PutCheckpoint) (wire.Outcome
 // reportProgress stores a task's progress and log lines. Progress with a stale token is ignored, unless the task has
 // ended.
 func (a *api) reportProgress(r *http.Request, q wire.Progress) (struct{}, error) {
-	k, ok := a.State.Read().Task(nil, q.Task)
+	v := a.State.Read()
+	k, ok := v.Task(nil, q.Task)
 	if !ok {
 		return struct{}{}, notFound("task", q.Task)
 	}
 	if len(q.Lines) > 0 {
-		if err := a.Logs.Append(r.Context(), q.Task, q.Lines); err != nil {
+		if err := a.Logs.Append(r.Context(), q.Task, indexOfLines(v, k, q), q.Lines); err != nil {
 			return struct{}{}, err
 		}
 	}

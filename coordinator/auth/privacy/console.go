@@ -3,13 +3,14 @@ package privacy
 import (
 	"strings"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
-// HiddenConsole replaces the console output of a private stage; see wire.ExecSettings.
+// HiddenConsole replaces the console output of a command for viewers.
 const HiddenConsole = "the command's output may contain students' data, so only operators can see it"
 
-// ErasedConsole replaces the console output that an erasure is about to overwrite.
+// ErasedConsole replaces the console output that an erasure is about to delete.
 const ErasedConsole = "the command's output is being deleted, because a student was erased"
 
 // IsConsoleOutput reports whether the text of a log line was printed by the command of an exec stage.
@@ -17,14 +18,14 @@ func IsConsoleOutput(text string) bool {
 	return strings.HasPrefix(text, wire.StdoutPrefix) || strings.HasPrefix(text, wire.StderrPrefix)
 }
 
-// PrivateStages has the names of a job's stages whose console output may contain students' data.
+// PrivateStages has the names of a job's exec stages, whose console output may contain students' data.
 type PrivateStages map[string]bool
 
 // FindPrivateStages returns the private stages among those of one job.
 func FindPrivateStages(stages []*wire.Stage) PrivateStages {
 	private := PrivateStages{}
 	for _, s := range stages {
-		if s.ExecSettings().Private {
+		if s.Kind == stagekind.Exec {
 			private[s.Name] = true
 		}
 	}
@@ -43,7 +44,7 @@ func (p PrivateStages) Hide(lines []wire.LogLine) []wire.LogLine {
 	return replaceRuns(lines, p.Printed, HiddenConsole)
 }
 
-// HideErased hides what the stages printed before the latest erasure, because overwriting it can take minutes.
+// HideErased hides what the stages printed before the latest erasure, because the deletion waits for unfinished jobs.
 func (p PrivateStages) HideErased(lines []wire.LogLine, students []*wire.ForgottenStudent) []wire.LogLine {
 	latest := int64(0)
 	for _, s := range students {

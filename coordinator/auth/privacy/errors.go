@@ -30,10 +30,15 @@ var (
 )
 
 // HideError replaces an error that may name a student with HiddenError. The text is a job's failure reason or an alert.
-func HideError(text string) string { return string(hideErrors(errorInText, []byte(text))) }
+// It also applies CutConsoleOutput.
+func HideError(text string) string {
+	return string(hideErrors(errorInText, []byte(CutConsoleOutput(text))))
+}
 
 // HideErrorsInJSON applies HideError to every string of a JSON document.
-func HideErrorsInJSON(document []byte) []byte { return hideErrors(errorInJSON, document) }
+func HideErrorsInJSON(document []byte) []byte {
+	return hideErrors(errorInJSON, cutConsoleOutputInJSON(document))
+}
 
 func hideErrors(pattern *regexp.Regexp, text []byte) []byte {
 	return pattern.ReplaceAllFunc(text, func(match []byte) []byte {

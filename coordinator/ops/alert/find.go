@@ -121,7 +121,12 @@ func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
 	switch {
 	case gate == nil:
 		f.text = fmt.Sprintf("job %s failed: %s", j.ID, shortenLine(privacy.HideError(j.Reason)))
-		f.todo = fmt.Sprintf("Find the cause with \"cohort job status %s\". After fixing it, run \"cohort job retry %s\" to resume the unfinished stages", j.ID, j.ID)
+		command := "status"
+		if strings.HasSuffix(privacy.CutConsoleOutput(j.Reason), privacy.LogHint) {
+			command = "logs"
+		}
+		f.todo = fmt.Sprintf(`Find the cause with "cohort job %s %s". After fixing it, run "cohort job retry %s" to resume the unfinished stages`,
+			command, j.ID, j.ID)
 		explainGap(j, &f)
 		add(jobfile.WhenJobFailed, f)
 	case gate.Kind == stagekind.Validate:

@@ -116,14 +116,15 @@ func (f *finder) redactBlob(ctx context.Context, hash string, r rewrite, replace
 	return true, nil
 }
 
-// redactTexts adds to texts a redacted copy of each job, stage and task record that contains a student's ID.
+// redactTexts adds to texts a redacted copy of each job, stage and task record that contains a student's ID or console output.
 func (f *finder) redactTexts(j *wire.Job, stages []*wire.Stage, texts *wire.Redactions) {
 	errs := f.errorReplacer(stages)
-	if reason := errs.Replace(j.Reason); reason != j.Reason {
+	redact := func(text string) string { return privacy.CutConsoleOutput(errs.Replace(text)) }
+	if reason := redact(j.Reason); reason != j.Reason {
 		texts.Jobs = append(texts.Jobs, wire.Job{ID: j.ID, Reason: reason, Meta: j.Meta})
 	}
 	for _, s := range stages {
-		reason := errs.Replace(s.Reason)
+		reason := redact(s.Reason)
 		result := s.Result
 		if privacy.ReadsRawData(s.Kind) {
 			result = privacy.RedactResult(f.redactor.names, result)
@@ -132,7 +133,7 @@ func (f *finder) redactTexts(j *wire.Job, stages []*wire.Stage, texts *wire.Reda
 			texts.Stages = append(texts.Stages, wire.Stage{Job: s.Job, Name: s.Name, Reason: reason, Result: result, Meta: s.Meta})
 		}
 		for _, k := range f.view.Tasks(nil, s.Job, s.Name) {
-			if reason, text := errs.Replace(k.Reason), errs.Replace(k.Error); reason != k.Reason || text != k.Error {
+			if reason, text := redact(k.Reason), redact(k.Error); reason != k.Reason || text != k.Error {
 				texts.Tasks = append(texts.Tasks, wire.Task{ID: k.ID, Reason: reason, Error: text, Meta: k.Meta})
 			}
 		}
@@ -167,7 +168,7 @@ func (f *finder) redactResultsAndAlerts() {
 		}
 	}
 	// Alerts created below feature level 15 quote errors. The quote may be truncated in the middle of an ID, so the
-	// entire error is removed.
+	// entire error is removed. The same applies to the console output in alerts from below level 26.
 	for _, a := range slices.Concat(f.view.OpenAlerts(nil), f.view.ResolvedAlerts(nil, 0)) {
 		if text := privacy.HideError(a.Text); text != a.Text {
 			texts.Alerts = append(texts.Alerts, wire.Alert{ID: a.ID, Text: text, Meta: a.Meta})

@@ -1,77 +1,84 @@
 package joblogs
 
 import (
-	"bytes"
 	"context"
-	"slices"
+	"path"
+	"strings"
+	"time"
 
 	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/mask"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/stream"
+	"cohort/dataplane/support/sleep"
 )
 
-// EraseLogLines overwrites the job log lines that may contain data of an erased student.
+// recheckInterval is how often a coordinator confirms that the log stream is newer than the latest erasure.
+const recheckInterval = 30 * time.Second
+
+// EraseLogLines deletes the job log lines that may contain data of an erased student. It returns an error until they have left this
+// coordinator's disk.
 func (n *Node) EraseLogLines(ctx context.Context, v *state.View) error {
-	for _, j := range v.Jobs(nil, 0) {
-		if err := n.eraseFileNames(ctx, v, j); err != nil {
-			return err
-		}
-		if err := n.eraseConsoleOutput(ctx, v, j); err != nil {
-			return err
-		}
+	if v.Level() < featurelevel.CompleteErasure {
+		return n.overwriteLines(ctx, v)
 	}
-	return nil
-}
-
-// eraseFileNames overwrites the lines that name skipped input files, because a file name can contain an erased student's ID.
-// It does so only if the job's extract stage has a redacted file name in its result.
-func (n *Node) eraseFileNames(ctx context.Context, v *state.View, j *wire.Job) error {
-	s, ok := v.Stage(nil, j.ID, string(stagekind.Extract))
-	if !ok || !bytes.Contains(s.Result, []byte(mask.Redacted)) || !bytes.Contains(s.Result, []byte(`"what":"file"`)) {
-		return nil
+	select {
+	case n.erasing <- struct{}{}:
+		defer func() { <-n.erasing }()
+	case <-ctx.Done():
+		return ctx.Err()
 	}
-	lines, err := n.readAll(ctx, j.ID)
-	if err != nil {
-		return err
-	}
-	_, naming := privacy.SplitLog(lines)
-	return n.eraseLines(ctx, naming)
-}
-
-// eraseConsoleOutput overwrites what the private stages of a job have printed, unless the job is newer than the erasure. The
-// output is not searched, because a command can print a student's data in any form.
-func (n *Node) eraseConsoleOutput(ctx context.Context, v *state.View, j *wire.Job) error {
-	private := privacy.FindPrivateStages(v.Stages(nil, j.ID))
-	if len(private) == 0 || j.CreateIndex > v.ErasedThrough() {
-		return nil
-	}
-	lines, err := n.readAll(ctx, j.ID)
-	if err != nil {
-		return err
-	}
-	printed := slices.DeleteFunc(lines, func(line wire.LogLine) bool { return !private.Printed(line) })
-	return n.eraseLines(ctx, printed)
-}
-
-func (n *Node) readAll(ctx context.Context, job string) (lines []wire.LogLine, err error) {
-	for from := uint64(0); ; {
-		page, err := n.Read(ctx, job, from, 0)
-		if err != nil || len(page.Lines) == 0 {
-			return lines, err
-		}
-		lines = append(lines, page.Lines...)
-		from = page.Next
-	}
-}
-
-// eraseLines erases a message's first line last, because a retry needs it to find the remaining lines.
-func (n *Node) eraseLines(ctx context.Context, lines []wire.LogLine) error {
-	for _, line := range slices.Backward(lines) {
-		if err := n.conn.EraseLogLine(ctx, line.Seq); err != nil {
+	through := v.ErasedThrough()
+	if n.Leads() {
+		if err := n.Server.EraseLogs(ctx, n.conn, through, logFilter{n.State}); err != nil {
 			return err
 		}
 	}
-	return nil
+	return n.Server.CheckLogsErased(ctx, n.conn, through)
+}
+
+// followErasures calls EraseLogLines until ctx ends. The disk cleanup does not suffice, because a leader that has reported a clean
+// disk can still have a stream that was not replaced: after an upgrade, or after the stream was lost.
+func (n *Node) followErasures(ctx context.Context) {
+	for wait := followInterval; sleep.For(ctx, wait); {
+		v := n.State.Read()
+		if v.Level() < featurelevel.CompleteErasure || v.ErasedThrough() == 0 {
+			continue
+		}
+		wait = recheckInterval
+		if err := n.EraseLogLines(ctx, v); err != nil {
+			n.Log.Debug("private log lines from before the latest erasure may remain; retrying", "reason", err)
+			wait = followInterval
+		}
+	}
+}
+
+// logFilter implements stream.LogFilter. It reads the latest state, which has the job of every line that has arrived.
+type logFilter struct{ state *state.Store }
+
+// IsPrivate is true for commands, for stages that may name a student's file, and for deleted jobs.
+func (f logFilter) IsPrivate(task string) bool {
+	job, stage, _ := strings.Cut(path.Dir(task), "/")
+	s, ok := f.state.Read().Stage(nil, job, stage)
+	return !ok || s.Kind == stagekind.Exec || privacy.ReadsRawData(s.Kind)
+}
+
+// KeepLines omits the file names in the validation reports of older releases.
+func (logFilter) KeepLines(entries []stream.LogEntry) (kept []stream.LogEntry) {
+	others, _ := privacy.SplitLog(logLinesOf(entries))
+	for _, line := range others {
+		kept = append(kept, stream.LogEntry(line))
+	}
+	return kept
+}
+
+// logLinesOf never returns nil.
+func logLinesOf(entries []stream.LogEntry) []wire.LogLine {
+	lines := make([]wire.LogLine, len(entries))
+	for k, e := range entries {
+		lines[k] = wire.LogLine(e)
+	}
+	return lines
 }

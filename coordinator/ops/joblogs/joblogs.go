@@ -13,8 +13,10 @@ import (
 	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/gossip"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/stream"
 )
 
@@ -23,6 +25,7 @@ type Config struct {
 	ID        string
 	Server    *stream.Server
 	Consensus *consensus.Node
+	State     *state.Store
 	Leads     func() bool
 	Gossip    func() []gossip.Member // returns the members known through gossip
 	Log       *slog.Logger
@@ -31,8 +34,9 @@ type Config struct {
 // Node connects a coordinator to the log streams. It is safe for concurrent use.
 type Node struct {
 	Config
-	conn  *stream.Conn
-	lines *stream.Appender
+	conn    *stream.Conn
+	lines   *stream.Appender
+	erasing chan struct{} // held while the log stream is replaced
 }
 
 // followInterval is how often the stream cluster's membership is synchronized with the Raft voters.
@@ -42,7 +46,7 @@ const followInterval = time.Second
 // so that startup errors are returned immediately. In a larger cluster the server needs its peers, so follow starts it
 // later.
 func Open(ctx context.Context, c Config) (*Node, error) {
-	n := &Node{Config: c}
+	n := &Node{Config: c, erasing: make(chan struct{}, 1)}
 	if voters, err := c.Consensus.Voters(); err == nil && len(voters) == 1 {
 		if err := n.syncMembers(ctx); err != nil {
 			return nil, err
@@ -62,15 +66,18 @@ func (n *Node) Close() {
 	n.conn.Close()
 }
 
-// Declare returns the service that keeps the stream cluster's membership up to date.
+// Declare returns the service that keeps the stream cluster's membership up to date, and applies erasures to the logs.
 func (n *Node) Declare() service.Service {
-	return service.Service{Run: []func(context.Context){n.follow}}
+	return service.Service{Run: []func(context.Context){n.follow, n.followErasures}}
 }
 
-// DeleteLogs deletes the logs of all jobs whose IDs are not returned by the jobs function. It overwrites the output of
-// commands, which a later erasure could not find.
+// DeleteLogs deletes the logs of all jobs whose IDs are not returned by the jobs function. Below featurelevel.CompleteErasure,
+// it overwrites the output of commands, which overwriteLines could not find later.
 func (n *Node) DeleteLogs(ctx context.Context, jobs func() []string) error {
-	return n.conn.DeleteLogs(ctx, jobs, privacy.IsConsoleOutput)
+	if n.State.Read().Level() < featurelevel.CompleteErasure {
+		return n.conn.DeleteLogs(ctx, jobs, privacy.IsConsoleOutput)
+	}
+	return n.conn.DeleteLogs(ctx, jobs, nil)
 }
 
 // follow calls syncMembers every second until ctx ends.

@@ -14,10 +14,15 @@ import (
 const maxPageLines = 500
 
 // Append queues lines of a task's log. It neither blocks nor fails, so that a worker's report
-// does not depend on the stream.
-func (n *Node) Append(_ context.Context, task string, lines []string) error {
+// does not depend on the stream. An erasure after the Raft index deletes private lines, even if it is already complete.
+func (n *Node) Append(_ context.Context, task string, index uint64, lines []string) error {
 	job, _, _ := strings.Cut(task, "/")
-	n.lines.Append(job, task, lines)
+	filter := logFilter{n.State}
+	if filter.IsPrivate(task) {
+		n.lines.AppendPrivate(job, task, index, lines)
+	} else {
+		n.lines.Append(job, task, lines)
+	}
 	return nil
 }
 
@@ -35,11 +40,7 @@ func (n *Node) Read(ctx context.Context, job string, from uint64, wait time.Dura
 			Code: wire.CodeNoLeader, Message: fmt.Sprintf("logs cannot be read now: %v", err),
 		}
 	}
-	reply := wire.LogsReply{Lines: []wire.LogLine{}, Next: next}
-	for _, e := range entries {
-		reply.Lines = append(reply.Lines, wire.LogLine{Seq: e.Seq, Time: e.Time, Task: e.Task, Text: e.Text})
-	}
-	return reply, nil
+	return wire.LogsReply{Lines: logLinesOf(entries), Next: next}, nil
 }
 
 // MemoryLogs keeps the newest log lines of all jobs in memory, for a node without a stream server.
@@ -57,7 +58,7 @@ const maxLogLines = 10_000
 func NewMemoryLogs() *MemoryLogs { return &MemoryLogs{changed: make(chan struct{})} }
 
 // Append adds lines of a task's log.
-func (m *MemoryLogs) Append(_ context.Context, task string, lines []string) error {
+func (m *MemoryLogs) Append(_ context.Context, task string, _ uint64, lines []string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, text := range lines {
