@@ -152,6 +152,6 @@ type ExecSettings struct {
 	// Tables lists the inputs that the worker converts to rows, in the order of the job file. It requires feature level 25.
 	Tables []TableInput `json:"tables,omitempty"`
 	// Private is set if the command reads rows of students, or an output of a private stage. Its console output may then contain
-	// students' data.
+	// students' data. Assignments always set it, because the output of every command is private.
 	Private bool `json:"private,omitempty"`
 }
