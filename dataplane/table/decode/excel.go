@@ -19,6 +19,9 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 		return f.fault("%v", err)
 	}
 	defer book.Close() //nolint:errcheck // read only
+	if s.search != nil {
+		return f.searchWorkbook(s, book)
+	}
 
 	found := 0
 	var skipped []string
@@ -114,6 +117,7 @@ type sheetRows struct {
 	sheet        *excel.Rows
 	ignoreMerges bool       // if set, a merged cell's value appears only in its first row
 	ahead        []sheetRow // rows that were read ahead to find the header
+	above        []sheetRow // rows above the header
 	width        int        // number of columns; 0 until the header is known
 	row          int64
 	headerRow    int64 // 1-based number of the header row
@@ -186,6 +190,7 @@ func (r *sheetRows) findHeader(score func(row []string) int) error {
 
 	r.row = int64(bestIndex)
 	r.headerRow = int64(bestIndex) + 1
+	r.above = r.ahead[:bestIndex]
 	r.ahead = r.ahead[min(bestIndex, len(r.ahead)):]
 	if len(r.ahead) > 0 {
 		r.ahead[0] = sheetRow{cells: r.ahead[0].filled(0)}

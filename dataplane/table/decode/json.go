@@ -143,15 +143,18 @@ func (c *jsonColumns) prepare(ctx context.Context) {
 // addRow extracts the columns of an object, and adds them to the batch as the row with the given number.
 func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error {
 	if len(object) > dataplane.MaxLine {
+		w.s.searchCells(object)
 		return w.addFault(number, &schema.Fault{Text: errLongObject.Error()})
 	}
 	text, repaired := c.file.replaceStrayBytes(string(object))
 	for k := range c.passes {
 		pass := &c.passes[k]
 		if fault := pass.fields.Values(text, &pass.values); fault != nil {
+			w.s.searchCells(object)
 			return w.addFault(number, fault)
 		}
 		if repaired && slices.ContainsFunc(pass.values[:], hasReplacement) {
+			w.s.searchCells(object)
 			return w.addFault(number, &schema.Fault{Text: "the value is not UTF-8"})
 		}
 	}

@@ -166,7 +166,10 @@ func (f *File) findShape(s *sender, text *bufio.Reader) (*jsonShape, error) {
 		}
 	}
 	found.spansLines = !hasFirstObject && outer.kind == inLines
-	return f.chooseShape(s, outer, found)
+	shape, err := f.chooseShape(s, outer, found)
+	skipsLists := shape != outer && slices.ContainsFunc(found.lists, func(list *jsonShape) bool { return list != shape })
+	s.needsText = s.needsText || skipsLists
+	return shape, err
 }
 
 // sampleKeys returns the keys of the first objects. It stops at an error.

@@ -52,7 +52,7 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 		return t.followHeader(row)
 	case len(row) != t.width:
 		return t.addRow(row) // addRow reports the wrong number of fields
-	case t.isSummary(row):
+	case t.w.s.search == nil && t.isSummary(row): // a student may be called "Media"
 		return t.w.addSkipped(t.rows.number(), summaryReason)
 	case t.questions != nil:
 		return t.addAnswers(t.rows.number(), row)

@@ -82,6 +82,9 @@ type sender struct {
 	free  chan *Batch              // batches that can be reused
 	names [schema.NumFields]string // columns to read; empty for unmapped fields
 	text  *bufio.Reader            // read buffer that all files share; see textBuffer
+
+	search    *Search // nil unless a Search is reading the file
+	needsText bool    // the decoder has skipped content, so a Search must also read the file as text
 }
 
 // sendRows applies the mapping to a batch of cells, and sends it.

@@ -41,6 +41,9 @@ func (f *File) decodeZip(s *sender, c *spooled) error {
 	if f.depth == maxArchiveDepth {
 		return f.fault("the archives are nested too deeply: unpack the outer archive first")
 	}
+	if s.search != nil {
+		return f.searchArchive(s, archive)
+	}
 	return f.decodeArchive(s, archive)
 }
 

@@ -52,9 +52,12 @@ func (f *File) decodeDelimited(s *sender, text *bufio.Reader) error {
 
 	rows := textRows{csv.NewReader(text, found.Dialect, dataplane.MaxLine)}
 	for range found.Header { // skip the rows above the header
-		if _, err := rows.next(); err != nil && !isRowError(err) {
+		row, err := rows.next()
+		if err != nil && !isRowError(err) {
 			return f.textError(rows.number(), err)
 		}
+		s.needsText = s.needsText || err != nil
+		s.searchCells(row...)
 	}
 	return f.decodeTable(s, rows, func() string { return describeText(found, f.guess.encoding()) })
 }
@@ -178,6 +181,7 @@ func (t *tableDecoder) takeRemainingRows(describe func() string) error {
 		case errors.Is(err, io.EOF):
 			return t.w.finish(describe() + t.layout())
 		case isRowError(err):
+			t.w.s.needsText = true
 			err = t.w.addFault(rows.number(), &schema.Fault{Text: rowErrorText(err)})
 		default:
 			if flushErr := t.w.flush(); flushErr != nil { // send the rows before the error first
@@ -213,6 +217,7 @@ func (t *tableDecoder) addRow(row [][]byte) error {
 		}
 	}
 	if len(row) != t.width {
+		t.w.s.searchCells(row...)
 		return t.w.addFault(t.rows.number(), t.widthFault())
 	}
 	return t.addAnswer(row)

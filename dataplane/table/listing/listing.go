@@ -71,7 +71,7 @@ type Selection struct {
 // Lake.
 func (l Listing) Select() (s Selection, err error) {
 	for _, e := range l.Entries {
-		if e.Size == 0 || isAuxiliary(e.Name) {
+		if e.Size == 0 || IsAuxiliary(e.Name) {
 			continue
 		}
 		if l.Match != nil && !l.Match(e.Name) {

@@ -49,7 +49,7 @@ func hasDocumentEnding(base string) bool {
 
 // IsLog reports whether a file in an archive would be selected by its name, at every feature level.
 func IsLog(name string) bool {
-	return IsLogByEarlierRules(name) && !isAuxiliary(name) && !isUnfinished(name) && !IsHidden(name) && !isDocument(name)
+	return IsLogByEarlierRules(name) && !IsAuxiliary(name) && !isUnfinished(name) && !IsHidden(name) && !isDocument(name)
 }
 
 // IsLogByEarlierRules reports whether releases below feature level 18 read an archive file with this name.
@@ -92,8 +92,8 @@ func isUnfinished(name string) bool {
 		hasSuffix(base, "._copying_", ".in-progress", ".pending", ".tmp", ".gstmp", ".partial", ".filepart", ".crdownload")
 }
 
-// isAuxiliary reports whether a file is a marker, a checksum or tool state, and so cannot hold answers.
-func isAuxiliary(name string) bool {
+// IsAuxiliary reports whether a file is a marker, a checksum or tool state, and so cannot hold answers.
+func IsAuxiliary(name string) bool {
 	dir, base := path.Split(name)
 	for segment := range strings.SplitSeq(dir, "/") {
 		if segment == sinkLog || IsOpaque(segment) {
