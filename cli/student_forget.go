@@ -132,7 +132,7 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 		return nil, err
 	}
 	for _, s := range found.Students {
-		if s.Attempts == 0 && len(s.Datasets) == 0 && !s.Forgotten && !c.Bool("unseen") {
+		if s.Attempts == 0 && len(s.Datasets) == 0 && !s.OnlyInUploads && !s.Forgotten && !c.Bool("unseen") {
 			return nil, &exitError{code: exitNotFound, text: fmt.Sprintf(
 				"no data was found for student %q; pass --unseen to exclude this ID from future data anyway", s.Student)}
 		}
@@ -143,6 +143,9 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 	}
 	for k, s := range found.Students {
 		text := fmt.Sprintf("%s: %d attempts, and answers in %d datasets", ids[k], s.Attempts, len(s.Datasets))
+		if s.OnlyInUploads {
+			text = ids[k] + ": only rows in uploaded files"
+		}
 		if s.Forgotten {
 			text = ids[k] + " has already been erased"
 		}

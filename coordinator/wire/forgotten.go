@@ -172,14 +172,6 @@ func LeftOutForgotten(result json.RawMessage) bool {
 	return strings.Contains(string(result), ForgottenReason)
 }
 
-// VacatedReason is the reason that an import or an extraction reports for a student whom the dataset lacks because of corrections.
-const VacatedReason = "newer records give all their answers to other students"
-
-// LeftOutVacated reports whether a result has VacatedReason. The dataset then cannot show which students the file contains.
-func LeftOutVacated(result json.RawMessage) bool {
-	return strings.Contains(string(result), VacatedReason)
-}
-
 // LearnedVersion is a version that was trained on data of erased students.
 type LearnedVersion struct {
 	Model   string `json:"model"`

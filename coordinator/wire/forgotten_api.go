@@ -38,6 +38,8 @@ type FoundStudent struct {
 	Forgotten bool     `json:"forgotten"` // the student is already erased
 	// FullID is the ID that would be erased, if Student is the name of an xAPI account whose ID includes the site.
 	FullID string `json:"full_id,omitempty"`
+	// OnlyInUploads means that the student has no other data than rows of uploaded files, such as rows that a filter left out.
+	OnlyInUploads bool `json:"only_in_uploads,omitempty"`
 }
 
 // ForgottenReply lists the erased students and the erasure work that remains.

@@ -76,7 +76,8 @@ func (f revisionFindings) warnings() (all []string) {
 			f.Immediate, keepSkillsAdvice))
 	}
 	if f.vacated > 0 {
-		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because %s", f.vacated, wire.VacatedReason))
+		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because newer records give all their answers to other students",
+			f.vacated))
 	}
 	if f.refused > 0 {
 		all = append(all, fmt.Sprintf("%d answers have a newer record with another student, but the same ID, item and time. Both "+

@@ -163,7 +163,7 @@ func TestRevisions_KeepExpiredMovesWithoutTheKey(t *testing.T) {
 	p.expectEvents(p.extract(), slices.Concat(moved, week(2)))
 }
 
-func TestRevisions_TellErasuresOfStudentWhoLostAllAnswers(t *testing.T) {
+func TestRevisions_WarnOfStudentWhoLostAllAnswers(t *testing.T) {
 	t.Parallel()
 	p := newRevisedSeries(t, "lake", "updated")
 	records := append(resent(week(1)), week(1)[0])
@@ -171,7 +171,7 @@ func TestRevisions_TellErasuresOfStudentWhoLostAllAnswers(t *testing.T) {
 	for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
 		r, err := p.readFile(kind, records)
 		p.mustSucceed(err)
-		if !wire.LeftOutVacated(r.Result) {
+		if !strings.Contains(string(r.Result), "the dataset omits 1 of the students") {
 			t.Errorf("%s: result = %s, want a warning about the student", kind, r.Result)
 		}
 	}

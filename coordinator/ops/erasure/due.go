@@ -4,7 +4,6 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
-	"cohort/dataplane/lake"
 )
 
 // IsDue reports whether an erasure pass may have work to do. That is the case if:
@@ -34,22 +33,4 @@ func IsDue(v *state.View) bool {
 // level.
 func isPending(v *state.View, s *wire.ForgottenStudent) bool {
 	return s.Erased == 0 || (!s.Redacted && v.Level() >= featurelevel.Safeguards)
-}
-
-// HasUploads reports whether an uploaded file still contains erased students' data. It detects this from a finished job
-// that skipped those students' rows when it read the file.
-func HasUploads(v *state.View) bool {
-	for _, j := range v.Jobs(nil, 0) {
-		if isReading(j) {
-			continue
-		}
-		for _, s := range v.Stages(nil, j.ID) {
-			for name, hash := range inputsOf(s) {
-				if isUpload(s, name) && lake.ValidHash(hash) && wire.LeftOutForgotten(s.Result) {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }

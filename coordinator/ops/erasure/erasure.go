@@ -87,6 +87,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	for _, look := range []func(context.Context) error{
 		f.findInStandalone,
 		func(ctx context.Context) error { return f.findInJobs(ctx, jobs) },
+		f.findInUploads,
 		f.findAffectedVersions,
 	} {
 		if err := look(ctx); err != nil {
@@ -225,41 +226,6 @@ func (f *finder) isServing(weights string) bool {
 		}
 	}
 	return false
-}
-
-// findUploads marks a stage's uploaded input files for deletion if they contain or may contain an erased student. It
-// includes the uploads of a failed import, because they were never read completely.
-func (f *finder) findUploads(s *wire.Stage) {
-	if s.Kind != stagekind.Import && s.Kind != stagekind.Extract {
-		return
-	}
-	holds := wire.LeftOutForgotten(s.Result) || (wire.LeftOutVacated(s.Result) && len(pendingStudents(f.view)) > 0)
-	certain := true
-	for name, hash := range s.Outputs {
-		holds = holds || (name != "extraction" && f.isTainted(hash)) // ignore the extraction, which may be tainted only by a redacted file name
-		certain = certain && !f.incomplete[hash]
-	}
-	for name, hash := range inputsOf(s) {
-		if isUpload(s, name) && lake.ValidHash(hash) && (holds || f.isUnread(s, name) || f.namesStudent(s)) {
-			f.successors[hash] = ""
-			f.uploads[hash] = f.uploads[hash] || (holds && certain)
-		}
-	}
-}
-
-// isUnread reports whether nothing shows which students are in a stage's input. An interrupted benchmark must not cost its pipeline
-// the upload, so another job's complete read counts for it.
-func (f *finder) isUnread(s *wire.Stage, input string) bool {
-	if s.Status == wire.Done {
-		return false
-	}
-	if j, _ := f.view.Job(nil, s.Job); j.Role != wire.Benchmark {
-		return true
-	}
-	return !slices.ContainsFunc(f.view.Jobs(nil, 0), func(j *wire.Job) bool {
-		other, ok := f.view.Stage(nil, j.ID, s.Name)
-		return ok && other.Status == wire.Done && other.Inputs[input] == s.Inputs[input]
-	})
 }
 
 // collect fills in f.found from the results of the search.

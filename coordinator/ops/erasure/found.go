@@ -22,6 +22,9 @@ func (s *Service) serveFind(r *http.Request, q wire.ForgetStudentsRequest) (wire
 		students[k] = m.StudentToForget
 	}
 	found, err := s.find(r.Context(), students)
+	if err == nil {
+		err = findOnlyInUploads(r.Context(), s.State.Read(), s.Blobs, students, found)
+	}
 	if err != nil {
 		return wire.FoundStudents{}, err
 	}

@@ -52,7 +52,7 @@ func (f *finder) addFiles(ctx context.Context, hash string, holding, read map[st
 		return nil
 	}
 	read[hash] = true
-	if holding[hash] {
+	if _, isUploaded := f.uploads[hash]; isUploaded || holding[hash] {
 		return nil
 	}
 	text, err := lake.Read(ctx, f.blobs, hash)

@@ -19,6 +19,8 @@ type search struct {
 	clean    map[string]bool // blobs that are known to contain no erased student
 	cleanFor []string        // IDs of the erased students and hashes of the written-off blobs; clean is reset when they change
 
+	verdicts map[verdictKey]verdict // results of the searches of uploads; reset together with clean
+
 	// postponed has the files whose removal had to wait; see removableFiles. The state may no longer refer to them. If the
 	// leader changes, the disk cleanup deletes them as unreferenced blobs.
 	postponed []string
@@ -36,6 +38,7 @@ func (s *search) cleanFiles(v *state.View) map[string]bool {
 	}
 	if s.clean == nil || !slices.Equal(key, s.cleanFor) {
 		s.clean = map[string]bool{}
+		s.verdicts = map[verdictKey]verdict{}
 		s.cleanFor = key
 	}
 	return s.clean

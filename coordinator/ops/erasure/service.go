@@ -118,7 +118,7 @@ func (s *Service) eraseFiles(ctx context.Context) {
 		due := IsDue(v)
 		if !due && time.Since(lastUploads) > uploadsEvery {
 			lastUploads = time.Now()
-			due = HasUploads(v)
+			due = search.hasErasableUploads(ctx, v)
 		}
 		if !due {
 			continue
