@@ -226,5 +226,9 @@ func auditLineText(l wire.AuditLine, student string) string {
 	case len(l.Students) > 0:
 		on = plural(len(l.Students), "student")
 	}
-	return strings.TrimSpace(oneLine(strings.Join([]string{at, valueOrDash(l.Who), valueOrDash(l.From), l.What, on, l.Result}, "  ")))
+	fields := []string{at, valueOrDash(l.Who), valueOrDash(l.From), l.What, on, l.Result}
+	if l.Kind == wire.AuditRequest {
+		fields = append(fields, l.Text)
+	}
+	return strings.TrimSpace(oneLine(strings.Join(fields, "  ")))
 }

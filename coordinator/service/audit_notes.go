@@ -13,9 +13,10 @@ type AuditNotes struct {
 	mu        sync.Mutex // guards the fields below
 	students  []string
 	committed bool
+	target    string
 }
 
-// WithAuditNotes returns a context in which a handler can call NoteStudents and NoteCommitted.
+// WithAuditNotes returns a context in which a handler can call NoteStudents, NoteTarget and NoteCommitted.
 func WithAuditNotes(ctx context.Context) (context.Context, *AuditNotes) {
 	n := &AuditNotes{}
 	return context.WithValue(ctx, auditNotesKey{}, n), n
@@ -45,5 +46,21 @@ func NoteCommitted(ctx context.Context) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.committed = true
+	}
+}
+
+// Target returns the argument of NoteTarget, or "".
+func (n *AuditNotes) Target() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.target
+}
+
+// NoteTarget records which file or job the response comes from. A handler calls it if the path may have a name instead of an ID.
+func NoteTarget(ctx context.Context, target string) {
+	if n, ok := ctx.Value(auditNotesKey{}).(*AuditNotes); ok {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.target = target
 	}
 }

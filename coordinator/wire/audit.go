@@ -8,7 +8,7 @@ type AuditKind string
 // The kinds of audit lines.
 const (
 	AuditWrite    AuditKind = "write"    // a committed command from a user or a program
-	AuditRequest  AuditKind = "request"  // a request for students' data that this coordinator served
+	AuditRequest  AuditKind = "request"  // a request for students' data that this coordinator served, or a request that it refused
 	AuditMembers  AuditKind = "members"  // the cluster's coordinators changed
 	AuditGap      AuditKind = "gap"      // a range of commands is missing from this coordinator's trail
 	AuditRepair   AuditKind = "repair"   // a line that a crash left incomplete was removed
@@ -28,7 +28,7 @@ type AuditLine struct {
 	Role   Access `json:"role,omitempty"`   // the caller's role, for a request
 	From   string `json:"from,omitempty"`   // the client's address
 	What   string `json:"what,omitempty"`   // the command, or method and route
-	On     string `json:"on,omitempty"`     // what the command changed, such as a job
+	On     string `json:"on,omitempty"`     // what the command changed or the request read, such as a job or a blob
 	Result string `json:"result,omitempty"` // ok, repeated, unknown or an error code; for a request, the HTTP status
 
 	Students []string `json:"students,omitempty"` // keyed hashes of the students' ids

@@ -23,7 +23,7 @@ import (
 const headerCallerIdentity = "Cohort-For"
 
 // admit authenticates a request and checks that the caller may use the route. It returns the request with the caller's
-// identity in its context.
+// identity in its context, also if access is denied.
 func (a *api) admit(rt *route.Route, r *http.Request) (*http.Request, error) {
 	id, err := a.identify(r)
 	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNoLeader {
@@ -35,10 +35,7 @@ func (a *api) admit(rt *route.Route, r *http.Request) (*http.Request, error) {
 	if !a.isOpen(r) && !id.Proven {
 		err = a.limitUnauthenticated(rt, r, id.From, err)
 	}
-	if err != nil {
-		return r, err
-	}
-	return r.WithContext(access.With(r.Context(), id)), nil
+	return r.WithContext(access.With(r.Context(), id)), err
 }
 
 // limitUnauthenticated counts an unauthenticated request from an address against its allowance. rejection is the reason

@@ -111,6 +111,7 @@ func (a *api) exportFeatures(w http.ResponseWriter, r *http.Request) error {
 
 // sendTable records a download, and responds with the table's rows.
 func (a *api) sendTable(w http.ResponseWriter, r *http.Request, table export.Table, download wire.RecordDownload) error {
+	service.NoteTarget(r.Context(), download.Content)
 	format := cmp.Or(r.URL.Query().Get("format"), export.Parquet)
 	if format != export.Parquet && format != export.CSV {
 		return service.Invalid("format %q is unknown; known: csv, parquet", format)

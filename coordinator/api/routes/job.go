@@ -54,7 +54,7 @@ func (a *api) jobRoutes() []route.Route {
 		route.OnLeader("GET /v1/jobs/{job}/logs", route.Readers, readHandler(a, a.readLogs),
 			"Read a job's logs",
 			route.Param("from", 0, "Pagination: pass the `next` field of the previous response."),
-			route.Param("wait", "", "Maximum time to wait for a new line, such as 20s. The server waits at most 25s.")),
+			route.Param("wait", "", "Maximum time to wait for a new line, such as 20s. The server waits at most 25s.")).With(route.MayBePrivate),
 		route.OnLeader("GET /v1/jobs/{job}/predictions", route.Operators, route.Raw(nil, route.Octets, a.getPredictions),
 			"Download a job's per-answer test predictions: one Arrow stream per test, concatenated. The logit column is the logit of P(correct)",
 			route.Param("format", "", "Return a single csv, json or parquet file with one row per answer instead of Arrow streams."),
@@ -360,5 +360,6 @@ func (a *api) readLogs(r *http.Request, v *state.View) (wire.LogsReply, error) {
 		page.Lines, _ = privacy.SplitLog(page.Lines)
 		page.Lines = private.Hide(page.Lines)
 	}
+	notePrivateLog(r, j.ID, page.Lines)
 	return page, nil
 }

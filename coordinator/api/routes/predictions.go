@@ -28,6 +28,7 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	service.NoteTarget(r.Context(), j.ID)
 	files, err := predictionsOf(v, j)
 	if err != nil {
 		return err

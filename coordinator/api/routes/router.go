@@ -31,6 +31,7 @@ func (a *api) register(rt route.Route) {
 			err = a.serve(classOf(r), h, w, r)
 		}
 		if err != nil {
+			a.recordRefusal(r, err)
 			a.writeError(w, r, err)
 		}
 	})
@@ -55,14 +56,18 @@ func (a *api) withForwarding(rt route.Route) route.Func {
 // recordRequests wraps h so that requests for student data are recorded in the audit trail.
 func (a *api) recordRequests(rt route.Route, h route.Func) route.Func {
 	write := rt.Has(route.WritesStudents)
-	if a.Audit == nil || (!write && !rt.Has(route.ReadsStudents)) {
+	if a.Audit == nil || (!write && !rt.Has(route.ReadsStudents|route.MayBePrivate)) {
 		return h
 	}
-	next := a.Audit.Record(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	withErrors := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := h(w, r); err != nil {
 			a.writeError(w, r, err)
 		}
-	}), write)
+	})
+	next := a.Audit.Record(withErrors, write)
+	if rt.Has(route.MayBePrivate) {
+		next = a.Audit.RecordNoted(withErrors)
+	}
 	return func(w http.ResponseWriter, r *http.Request) error {
 		if access.Of(r.Context()).IsNode() {
 			return h(w, r)

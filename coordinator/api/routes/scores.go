@@ -46,6 +46,7 @@ func (a *api) getScores(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	service.NoteTarget(r.Context(), j.ID)
 	stage, hashes, err := scoresOf(v, j)
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (s *Service) Declare() service.Service {
 	for pattern, serve := range calls {
 		answer := func(w http.ResponseWriter, r *http.Request) {
 			if err := serve(w, r); err != nil {
-				writeError(w, s.errorResponse(r, err))
+				failCall(w, r, s.errorResponse(r, err))
 			}
 		}
 		mux.HandleFunc(pattern, answer)
@@ -66,10 +66,7 @@ func (s *Service) Declare() service.Service {
 			mux.HandleFunc(same, answer)
 		}
 	}
-	serveCall := func(w http.ResponseWriter, r *http.Request) error {
-		mux.ServeHTTP(w, r)
-		return nil
-	}
+	serveCall := returnDenials(mux)
 	routes := []route.Route{
 		// These routes admit all readers. The handlers require the operator role for writes and for the files of
 		// cohort's own models.

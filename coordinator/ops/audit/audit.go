@@ -38,6 +38,8 @@ type Log struct {
 	summing sync.Mutex // guards sums; lock it before mu
 	sums    sums
 
+	refusals refusals
+
 	mu       sync.Mutex // guards the fields below
 	file     *os.File   // newest file; nil if none exists yet or it could not be opened
 	size     int64      // bytes of complete lines in file
@@ -63,6 +65,7 @@ func Open(c Config) (*Log, error) {
 	l := &Log{Config: c, changed: make(chan struct{}), failures: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "cohort_audit_failures_total", Help: "Number of failed writes to the audit log.",
 	})}
+	l.refusals.counts = map[refusalKey]*refusalCount{}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create audit directory: %w", err)
 	}
@@ -74,6 +77,7 @@ func Open(c Config) (*Log, error) {
 
 // Close syncs and closes the newest file. Nothing may be appended afterwards.
 func (l *Log) Close() error {
+	l.endRefusalPeriods(time.Now())
 	err := l.sync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -99,7 +103,7 @@ func (l *Log) Metrics() []prometheus.Collector { return []prometheus.Collector{l
 // killed process loses no lines.
 const syncInterval = time.Second
 
-// syncRegularly syncs the newest file until ctx ends.
+// syncRegularly writes the counts of refusals that are due and syncs the newest file, until ctx ends.
 func (l *Log) syncRegularly(ctx context.Context) {
 	ticker := time.NewTicker(syncInterval)
 	defer ticker.Stop()
@@ -109,6 +113,7 @@ func (l *Log) syncRegularly(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
+		l.endRefusalPeriods(time.Now().Add(-refusalPeriod))
 		if err := l.sync(); err != nil {
 			l.reportFailure(err)
 		}

@@ -83,6 +83,7 @@ const (
 	ReadOnly                          // a POST route that commits nothing, so leadership must be verified as for a GET
 	Relayed                           // also served under /v1/coordinators/{id}, which relays to a specific coordinator
 	NeedsDisk                         // a coordinator with a failing disk forwards requests to another coordinator
+	MayBePrivate                      // like ReadsStudents, but only for requests whose handler calls service.NoteTarget
 )
 
 // Parameter describes a query parameter.
