@@ -216,7 +216,10 @@ func TestExport_IsHiddenFromViewersAndHonoursErasure(t *testing.T) {
 	if got := strings.Count(c.run("data", "export", "kept").out, "\n"); got != 1+59*12 {
 		t.Errorf("got %d lines after the erasure, want the answers of 59 students", got)
 	}
-	want := []string{"stage first: answers", "stage first: answers", "download: answers", "download: feature table users"}
+	want := []string{
+		"stage third: predictions", "stage first: answers", "stage third: predictions", "stage first: answers",
+		"download: answers", "download: feature table users",
+	}
 	if diff := cmp.Diff(want, c.certifiedExports()); diff != "" {
 		t.Errorf("exports in the certificate (-want +got):\n%s", diff)
 	}

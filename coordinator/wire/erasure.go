@@ -182,7 +182,8 @@ func (c *ErasureCertificate) Describe() string {
 	}
 	b.WriteString(describeUnsearched(c.Unsearched))
 	if len(c.Exports) > 0 {
-		fmt.Fprintf(&b, " Exported files that may contain the student, and that the cluster cannot erase (listed as exports): %d.", len(c.Exports))
+		fmt.Fprintf(&b, " Exported files that may contain the student, and that the cluster cannot erase (listed as exports): %d.",
+			countExports(c.Exports))
 	}
 	if len(c.Lost) > 0 {
 		fmt.Fprintf(&b, " Lost files that could not be searched (listed as lost): %d.", len(c.Lost))

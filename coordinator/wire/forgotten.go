@@ -142,6 +142,8 @@ type Erase struct {
 	ErasedRuns   []string `json:"erased_runs,omitempty"`
 	// OthersChanged lists the datasets in feeds whose successors also differ for the remaining students.
 	OthersChanged []string `json:"others_changed,omitempty"`
+	// Exported lists the erased students whom each pipeline may have exported. It requires feature level 26.
+	Exported []ExportedStudents `json:"exported,omitempty"`
 
 	// The remaining fields are set only at feature level LevelScale and above.
 

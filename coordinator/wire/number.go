@@ -101,6 +101,7 @@ const (
 	CmdDropErasureLookups Number = 180
 
 	CmdRecordDownload Number = 190
+	CmdPutSuperset    Number = 191
 
 	CmdSuspendNode Number = 200
 	CmdResumeNode  Number = 201
@@ -203,6 +204,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdDropErasureLookups: {featurelevel.Scale, "drop_erasure_lookups", ""},
 
 	CmdRecordDownload: {featurelevel.BatchScores, "record_download", "$job $content"},
+	CmdPutSuperset:    {featurelevel.RoutineErasure, "put_superset", ""},
 
 	CmdLimitStage: {featurelevel.GrowthLimit, "limit_stage", ""},
 

@@ -91,7 +91,11 @@ func relaxStarterGate(results []GateResult, margin float64) {
 // HasLearned reports whether the version was trained on the erased student s. It also returns true if the version was
 // trained on erased students whose identity is unknown.
 func (v *ModelVersion) HasLearned(s *ForgottenStudent) bool {
-	return v.Remaining != nil && (len(v.Remaining.Students) == 0 || slices.Contains(v.Remaining.Students, s.ID))
+	if v.Remaining == nil {
+		return false
+	}
+	_, isListed := slices.BinarySearch(v.Remaining.Students, s.ID) // the state sorts the list
+	return isListed || len(v.Remaining.Students) == 0
 }
 
 // IsRetired reports whether an erasure has deleted the version's weights, or has replaced the version with a retrained

@@ -75,8 +75,12 @@ type Export struct {
 	Location string `json:"location"`        // a bucket URL, "download", or "stage NAME" for the input of a command
 	Actor    string `json:"actor,omitempty"` // who downloaded the file
 	Time     int64  `json:"time_ms"`         // when the export began; for repeated exports, when the first began
-	// Content names exported answers or features. It is empty for scores and predictions.
+	// Content names exported answers or features, or the input of a command. It is empty for other scores and predictions.
 	Content string `json:"content,omitempty"`
+	// Pipeline is the name of the job, or of the dataset if there is no job.
+	Pipeline string `json:"pipeline,omitempty"`
+	// Repeated is set if the pipeline made this export several times. The other fields then describe the first export.
+	Repeated *RepeatedExport `json:"repeated,omitempty"`
 }
 
 // RecordDownload records that the sender of the command is about to download a job's scores or predictions, or a table.

@@ -14,7 +14,7 @@ var tablesWithoutBlobs = []string{ //nolint:gochecknoglobals // only read
 	tableMeta, tableNodes, tableTasks, tableRequests, tableKeys, tableHistory, tableAttemptLog, tableSealedDigests, tableAttempts, tableAlerts,
 	tableSilences, tableBackups, tableBlobHealth, tableTokens, tableAuthorities, tableAuditKey, tableAudit, tableEpochs,
 	tableForgotten, tableErasedFiles, tableCleanedDisks, tableErasures, tableWrittenOff, tableDeferredRuns, tableLookups, tableIrregular,
-	tableExports, tableReceiverErrors, tableEventDeliveries,
+	tableExports, tableExportedStudents, tableReceiverErrors, tableEventDeliveries,
 }
 
 // WriteBlobReferrers writes, as JSON, the records that may refer to blobs, so that the caller can scan them for hashes. It

@@ -90,6 +90,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdDropErasureLookups: applyBody((*tx).dropErasureLookups),
 
 	wire.CmdRecordDownload: applyBody((*tx).recordDownload),
+	wire.CmdPutSuperset:    applyBody((*tx).putSuperset),
 
 	wire.CmdResolveItem:    applyBody((*tx).resolveItem),
 	wire.CmdUndoResolution: applyBody((*tx).undoResolution),

@@ -41,6 +41,7 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.replacePlans(c.Replaced)
 	}
 	if len(c.Replaced) > 0 {
+		t.noteExportedStudents(c)
 		t.noteErasureInFeeds(c)
 		t.replaceDatasets(c)
 		t.replaceHashes(c.Replaced)

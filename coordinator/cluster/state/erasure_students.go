@@ -122,12 +122,17 @@ func (v *View) ForgottenStudent(student string) (*wire.ForgottenStudent, bool) {
 
 // ForgottenAccounts returns the erasure records that were requested by the name of an xAPI account, without its site.
 func (v *View) ForgottenAccounts(name string) (records []*wire.ForgottenStudent) {
-	for f := range eachRecord[wire.ForgottenStudent](v, tableForgotten, "id") {
-		if f.AccountName != "" && f.AccountName == wire.HashStudent(f.Salt, name) {
-			records = append(records, f)
-		}
+	for _, salt := range forgottenSalts(v.txn) {
+		records = append(records, allRecords[wire.ForgottenStudent](v, nil, tableForgotten, "account", wire.HashStudent(salt, name))...)
 	}
 	return records
+}
+
+func accountNameKey(f *wire.ForgottenStudent) []byte {
+	if f.AccountName == "" {
+		return nil
+	}
+	return textKey(f.AccountName)
 }
 
 // ForgottenStudents lists the students who are registered for erasure, ordered by hashed ID.

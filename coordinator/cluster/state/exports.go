@@ -1,9 +1,8 @@
 package state
 
 import (
-	"cmp"
 	"encoding/json"
-	"slices"
+	"strings"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -14,6 +13,15 @@ type exportRecord struct {
 	wire.Export
 	Dataset string `json:"dataset"` // the source of the file; an erasure does not replace this hash
 	Index   uint64 `json:"index"`
+
+	// The remaining fields require feature level 26.
+
+	// Superset is a later dataset with all students of Dataset, apart from those in tableExportedStudents. It may be noStudents.
+	Superset string `json:"superset,omitempty"`
+	// Unfiltered means that a command read a file as it is stored, including students whose erasure was in progress.
+	Unfiltered bool `json:"unfiltered,omitempty"`
+	// Recorded is the Raft index at which an upgrade added the record. Dataset may lack the students who were erased before.
+	Recorded uint64 `json:"recorded,omitempty"`
 }
 
 func exportKey(e *exportRecord) []byte {
@@ -52,27 +60,37 @@ func (t *tx) recordDownload(c wire.RecordDownload) (string, *wire.Error) {
 	return c.Job, nil
 }
 
-// putExport records an export, unless an identical export is already recorded. One record is enough, because a repeated
-// export cannot contain additional students.
+// putExport records an export that begins now.
 func (t *tx) putExport(e wire.Export, dataset string) {
 	e.Time = t.now
-	if !t.exists(tableExports, "id", e.Job, e.Location, e.Actor, dataset, e.Content) {
-		t.put(tableExports, &exportRecord{Export: e, Dataset: dataset, Index: t.index})
-	}
+	t.putExportRecord(exportRecord{Export: e, Dataset: dataset, Index: t.index})
 }
 
-// ExportsWith returns the exports that may contain a student whose erasure is finished, oldest first.
-//
-// It leaves out two kinds of exports. An export that began after the erasure request omits the student. An export whose
-// dataset still exists never contained the student, because the erasure would have replaced that dataset.
-func (v *View) ExportsWith(student *wire.ForgottenStudent) (all []wire.Export) {
-	for e := range eachRecord[exportRecord](v, tableExports, "id") {
-		_, datasetExists := v.Dataset(nil, e.Dataset)
-		beganBeforeRequest := e.Index < student.CreateIndex || e.Time < student.Requested
-		if beganBeforeRequest && !datasetExists {
-			all = append(all, e.Export)
-		}
+// putExportRecord stores a record, unless an identical export is already recorded. One record is enough, because a repeated
+// export cannot contain additional students.
+func (t *tx) putExportRecord(e exportRecord) {
+	if t.exists(tableExports, "id", e.Job, e.Location, e.Actor, e.Dataset, e.Content) {
+		return
 	}
-	slices.SortStableFunc(all, func(a, b wire.Export) int { return cmp.Compare(a.Time, b.Time) })
-	return all
+	if t.level() >= featurelevel.RoutineErasure {
+		e.Pipeline = t.view().exportingPipeline(&e)
+	}
+	t.put(tableExports, &e)
+}
+
+// exportingPipeline returns wire.Export.Pipeline, also for a record that lacks the field.
+func (v *View) exportingPipeline(e *exportRecord) string {
+	if e.Pipeline != "" {
+		return e.Pipeline
+	}
+	if j, ok := v.Job(nil, e.Job); ok {
+		return j.Name
+	}
+	if d, ok := v.Dataset(nil, e.Dataset); ok && e.Job == "" {
+		return d.Name
+	}
+	if end := strings.LastIndex(e.Job, "-"); end > 0 {
+		return e.Job[:end] // a job's ID is its name and a suffix
+	}
+	return e.Job
 }

@@ -79,6 +79,9 @@ func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < featurelevel.CurrentDatasets && c.Level >= featurelevel.CurrentDatasets {
 		t.startFeeds()
 	}
+	if before < featurelevel.CompleteErasure && c.Level >= featurelevel.CompleteErasure {
+		t.recordEarlierStoredInputs()
+	}
 	return "", nil
 }
 

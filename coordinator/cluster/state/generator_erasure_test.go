@@ -36,6 +36,9 @@ func (g *generator) erase() {
 		segment.Hash = g.successorOf(segment.Hash)
 		c.Segments = append(c.Segments, segment)
 	}
+	for _, exported := range v.ExportedDatasets() {
+		c.Exported = append(c.Exported, wire.ExportedStudents{ExportedDatasets: exported, Masked: []string{student.ID}})
+	}
 	c.Removed = slices.Sorted(maps.Keys(c.Replaced))
 	g.propose(wire.CmdErase, c)
 }

@@ -73,6 +73,9 @@ func (g *generator) annotateJob() {
 	j := g.drawJob()
 	g.request(wire.CmdMarkJob, wire.MarkJob{Job: j.ID, Nickname: new(draw(g, "", "best")), Starred: new(g.oneIn(2))})
 	g.request(wire.CmdRecordDownload, wire.RecordDownload{Job: j.ID, Dataset: g.drawDataset()})
+	for _, exported := range g.view().ExportedDatasets() {
+		g.propose(wire.CmdPutSuperset, wire.PutSuperset{ExportedDatasets: exported, Superset: exported.Datasets[0]})
+	}
 	g.propose(wire.CmdWarnJob, wire.WarnJob{Job: j.ID, Warning: "late"})
 }
 

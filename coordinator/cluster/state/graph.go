@@ -140,6 +140,7 @@ func (t *tx) makeReady(job, name string) {
 		return
 	}
 	t.recordTableInputs(&s)
+	t.recordStoredInputs(&s)
 }
 
 // reuseResult completes a stage with a cached result.

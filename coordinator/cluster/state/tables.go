@@ -58,7 +58,8 @@ const (
 	tableLookups   = "erasure_lookups"
 	tableIrregular = "irregular_segments"
 
-	tableExports = "exports"
+	tableExports          = "exports"
+	tableExportedStudents = "exported_students"
 
 	tableResolutions = "item_resolutions"
 
@@ -129,6 +130,7 @@ func snapshotTables() []table {
 		newTable[wire.StageEpochs](tableEpochs, newIndex("id", true, func(e *wire.StageEpochs) []byte { return textKey(e.Job, e.Stage) })),
 		newTable[wire.ForgottenStudent](tableForgotten,
 			newIndex("id", true, func(f *wire.ForgottenStudent) []byte { return textKey(f.ID) }),
+			newIndex("account", false, accountNameKey),
 			newIndex("salt", false, func(f *wire.ForgottenStudent) []byte { return textKey(hex.EncodeToString(f.Salt), f.ID) })),
 		newTable[erasedFile](tableErasedFiles, newIndex("id", true, func(e *erasedFile) []byte { return textKey(e.Hash) })),
 		newTable[wire.CleanedDisk](tableCleanedDisks, newIndex("id", true, func(c *wire.CleanedDisk) []byte { return textKey(c.Coordinator) })),
@@ -145,6 +147,7 @@ func snapshotTables() []table {
 		newTable[wire.ErasureLookup](tableLookups, newIndex("id", true, func(l *wire.ErasureLookup) []byte { return textKey(l.ID) })),
 		newTable[irregularSegment](tableIrregular, newIndex("id", true, func(s *irregularSegment) []byte { return numberKey(s.First) })),
 		newTable[exportRecord](tableExports, newIndex("id", true, exportKey)),
+		newTable[exportedStudent](tableExportedStudents, newIndex("id", true, exportedStudentKey)),
 		newTable[wire.CourseResolutions](tableResolutions,
 			newIndex("id", true, func(c *wire.CourseResolutions) []byte { return textKey(c.Course, c.Model) })),
 		newTable[wire.ReceiverError](tableReceiverErrors,

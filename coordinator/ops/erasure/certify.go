@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/ed25519"
 	"fmt"
+	"math"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/placement"
@@ -21,7 +22,7 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	}
 	var c wire.PutErasures
 	current := map[string]*wire.CurrentVersion{} // by model
-	due := placement.DueErasures(v, certificateBatch)
+	due := placement.DueErasures(v, math.MaxInt)
 	if len(due) == 0 {
 		return nil
 	}
@@ -35,24 +36,31 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 			return err
 		}
 	}
-	for _, f := range due {
-		signed, err := s.certify(ctx, v, f, current, unsearched)
+	exports := v.Exports()
+	for k, f := range due {
+		signed, err := s.certify(ctx, v, f, current, unsearched, exports)
 		if err != nil {
 			return err
 		}
 		c.Erasures = append(c.Erasures, wire.StudentErasure{Student: f.ID, Erased: f.Erased, SignedErasure: signed})
+		if len(c.Erasures) < certificateBatch && k < len(due)-1 {
+			continue
+		}
+		if _, err := s.Commit(ctx, wire.CmdPutErasures, c); err != nil {
+			return fmt.Errorf("store erasure certificates: %w", err)
+		}
+		c.Erasures = nil
 	}
-	s.Try(ctx, wire.CmdPutErasures, c)
 	return nil
 }
 
 // certify builds and signs a student's certificate. current caches the descriptions of versions, by model name.
 func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenStudent, current map[string]*wire.CurrentVersion,
-	unsearched []wire.UnsearchedFiles,
+	unsearched []wire.UnsearchedFiles, exports *state.ExportList,
 ) (signed wire.SignedErasure, err error) {
 	c := wire.ErasureCertificate{
 		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
-		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "", Exports: v.ExportsWith(f),
+		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "", Exports: exports.With(f),
 	}
 	models, _ := placement.LearnedModels(v, f)
 	for _, m := range models {

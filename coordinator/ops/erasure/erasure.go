@@ -97,6 +97,9 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	if err := f.collect(ctx, jobs); err != nil {
 		return Found{}, err
 	}
+	if err := f.findExportedStudents(ctx); err != nil {
+		return Found{}, err
+	}
 	return f.found, nil
 }
 
@@ -307,6 +310,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 // addCompletedStudents adds to f.found the students whose erasure is complete. An erasure must wait for the jobs that were
 // submitted before it was requested, because they may still produce data of the student.
 func (f *finder) addCompletedStudents(jobs []*wire.Job) {
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *wire.Job) bool { return !isReading(j) })
 	for _, s := range f.view.ForgottenStudents(nil) {
 		began := func(j *wire.Job) bool { return isReading(j) && j.Submitted <= s.Requested }
 		if isPending(f.view, s) && !slices.ContainsFunc(jobs, began) {

@@ -26,6 +26,15 @@ func NewRecord(salt []byte, student string, keys [][]byte, masked map[string]str
 	return f
 }
 
+// saltsOf returns the set of the records' salts. A cluster has one salt, unless it has imported records.
+func saltsOf(records []*wire.ForgottenStudent) map[string]bool {
+	salts := map[string]bool{}
+	for _, record := range records {
+		salts[string(record.Salt)] = true
+	}
+	return salts
+}
+
 // addLookup adds to c the student's key in the attempt index, as a wire.ErasureLookup. It does nothing if the cluster
 // has no audit key or its feature level is too low.
 func addLookup(v *state.View, c *wire.ForgetStudents, record, student string) {

@@ -31,11 +31,22 @@ func (s *Service) serveForget(r *http.Request, q wire.ForgetStudentsRequest) (wi
 	if err != nil {
 		return wire.ForgottenReply{}, err
 	}
-	reply.Students = slices.DeleteFunc(reply.Students, func(f *wire.ForgottenStudent) bool {
-		return !slices.ContainsFunc(q.Records, func(asked wire.ForgottenStudent) bool { return f.ID == asked.ID }) &&
-			!slices.ContainsFunc(matches, func(asked match) bool { return f.ID == wire.HashStudent(f.Salt, asked.Student) })
-	})
+	reply.Students = selectRequested(reply.Students, matches, q.Records)
 	return reply, nil
+}
+
+// selectRequested returns the records of the matched students, and the restored records. It modifies all.
+func selectRequested(all []*wire.ForgottenStudent, matches []match, restored []wire.ForgottenStudent) []*wire.ForgottenStudent {
+	isRequested := map[string]bool{}
+	for _, record := range restored {
+		isRequested[record.ID] = true
+	}
+	for salt := range saltsOf(all) {
+		for _, m := range matches {
+			isRequested[wire.HashStudent([]byte(salt), m.Student)] = true
+		}
+	}
+	return slices.DeleteFunc(all, func(f *wire.ForgottenStudent) bool { return !isRequested[f.ID] })
 }
 
 // maskKeys returns the keys for masking student IDs that this coordinator knows.

@@ -30,7 +30,7 @@ type Config struct {
 type AttemptLog interface {
 	// Count returns how many attempts of a student are in the log.
 	Count(ctx context.Context, student string) (uint64, error)
-	// SeqsOfMask looks up the log positions of a student's attempts in the index. mask comes from a wire.ErasureLookup.
+	// SeqsOfMask looks up the log positions of a student's sealed attempts in the index. mask comes from a wire.ErasureLookup.
 	SeqsOfMask(ctx context.Context, mask []byte) ([]uint64, error)
 	// AwaitSeal waits until every seal in progress has failed or been applied to the state. A seal moves the tail of
 	// the log into a segment.
@@ -88,7 +88,7 @@ func New(c Config) service.Service {
 				"Report that a coordinator's disk no longer holds data of erased students"),
 		},
 		Run:     []func(context.Context){s.cleanDisk},
-		Lead:    []func(context.Context){s.eraseFiles, s.retrain, s.followProgress},
+		Lead:    []func(context.Context){s.eraseFiles, s.retrain, s.followProgress, s.followExports},
 		Metrics: s.metrics.collectors(),
 	}
 }

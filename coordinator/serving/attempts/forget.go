@@ -1,11 +1,8 @@
 package attempts
 
 import (
-	"bytes"
 	"context"
 	"errors"
-
-	"cohort/coordinator/auth/access"
 )
 
 // SeqsOf returns the sequence numbers of all of a student's attempts, in ascending order. It waits until the index is
@@ -24,7 +21,7 @@ func (l *Log) SeqsOf(ctx context.Context, student string) (seqs []uint64, err er
 }
 
 // SeqsOfMask is like SeqsOf, but identifies the student by the result of access.MaskStudent with the cluster's audit
-// key.
+// key. It may omit unsealed attempts, because finding them would mask the whole tail for each student.
 func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err error) {
 	v := l.State.Read()
 	key := v.AuditKey()
@@ -37,19 +34,7 @@ func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err e
 	if err := l.index.maskWith(key); err != nil {
 		return nil, err
 	}
-	seqs, err = l.index.seqsOf(mask)
-	if err != nil {
-		return nil, err
-	}
-
-	// Add the student's attempts that are not indexed yet.
-	for _, a := range v.AttemptTail(0) {
-		isNew := len(seqs) == 0 || a.Seq > seqs[len(seqs)-1]
-		if isNew && a.Student != "" && bytes.Equal(access.MaskStudent(key, a.Student), mask) {
-			seqs = append(seqs, a.Seq)
-		}
-	}
-	return seqs, nil
+	return l.index.seqsOf(mask)
 }
 
 // ForgetInIndex erases students from this coordinator's index and its file. masks are the results of access.MaskStudent

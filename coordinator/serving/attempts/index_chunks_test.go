@@ -347,6 +347,7 @@ func TestForgetInIndex_RemovesStudentFromEveryFormat(t *testing.T) {
 		check(t, c.Seal(t.Context()))
 		c.record(erased, "2", true)
 		byID, err1 := c.SeqsOf(t.Context(), erased)
+		check(t, c.Seal(t.Context()))
 		byMask, err2 := c.SeqsOfMask(t.Context(), masks[0])
 		if want := []uint64{1, 3}; !slices.Equal(byID, want) || !slices.Equal(byMask, want) {
 			t.Errorf("%+v: got %v, %v and %v, %v; want %v", s, byID, err1, byMask, err2, want)
