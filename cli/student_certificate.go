@@ -20,14 +20,20 @@ const verifyWord = "verify"
 
 func (p *program) studentCertificateCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.StringFlag{Name: "to", Usage: "write the certificate to `FILE` (default: stdout)"},
+		&cli.StringFlag{Name: "to", Usage: "write the certificate to `FILE` (default: stdout); with --file, the directory for all"},
 		&cli.StringFlag{Name: "id", Usage: "for \"verify\": check that the certificate is for the student with this `ID`"},
 		&cli.StringFlag{Name: "data", Usage: "for \"verify\": retrain on this machine from the answers in `FILE`, and compare the weights"},
 		&cli.StringFlag{Name: "key", Usage: "for \"verify\": `FILE` with the cluster's public keys, as returned by GET /v1/keys (default: ask the cluster)"},
 	)
-	c := p.command("certificate", "ID|verify [FILE]", "issue or verify a student's erasure certificate", flags, p.studentCertificate)
+	flags = append(studentListFlags(), flags...)
+	c := p.command("certificate", "[ID|verify] [FILE]", "issue or verify a student's erasure certificate", flags, p.studentCertificate)
 	c.Description = `"cohort student certificate ID" prints the signed certificate for an erased student. If the
 erasure is not complete, the command reports what remains and exits with code 5.
+
+"cohort student certificate --file IDS --to DIRECTORY" writes each available certificate to
+student-ID.json. If an ID is long, or has capital letters or special characters, the name ends in a
+hash; -o json lists the names. The exit code is 4 if an erasure was never requested, and otherwise 5
+if a certificate is not available yet.
 
 "cohort student certificate verify FILE" checks a certificate's signature. With --data, it also
 retrains the production model from a file with the answers of all other students. Anyone who has
@@ -38,6 +44,9 @@ verification failed.`
 }
 
 func (p *program) studentCertificate(c *cli.Context) error {
+	if err := checkStudentSource(c); err != nil {
+		return err
+	}
 	first := c.Args().Get(0)
 	file := c.Args().Get(1)
 	if first == verifyWord {
@@ -54,6 +63,9 @@ func (p *program) studentCertificate(c *cli.Context) error {
 			return usagef("--%s applies only to \"cohort student certificate verify FILE\"", name)
 		}
 	}
+	if c.IsSet("file") {
+		return p.writeCertificates(c)
+	}
 	api, err := p.client(c)
 	if err != nil {
 		return err
@@ -67,20 +79,27 @@ func (p *program) studentCertificate(c *cli.Context) error {
 
 // printCertificate writes a certificate as indented JSON to the given file, or to stdout.
 func (p *program) printCertificate(s wire.SignedErasure, to string) error {
-	text, err := json.MarshalIndent(s, "", "  ")
-	if err != nil {
-		return fmt.Errorf("encode certificate: %w", err)
-	}
-	text = append(text, '\n')
 	if to == "" || to == "-" {
-		p.printf("%s", text)
-		return nil
+		return encodeCertificate(p.out, s)
 	}
-	if err := durable.ReplaceShared(filepath.Dir(to), to, 0o644, func(w io.Writer) error { _, err := w.Write(text); return err }); err != nil {
-		return fmt.Errorf("--to: %w", err)
+	if err := saveCertificate(s, to); err != nil {
+		return err
 	}
 	p.inform("the certificate is in %s", to)
 	return nil
+}
+
+func saveCertificate(s wire.SignedErasure, path string) error {
+	if err := durable.ReplaceShared(filepath.Dir(path), path, 0o644, func(w io.Writer) error { return encodeCertificate(w, s) }); err != nil {
+		return fmt.Errorf("--to: %w", err)
+	}
+	return nil
+}
+
+func encodeCertificate(w io.Writer, s wire.SignedErasure) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(s)
 }
 
 // certificateVerifyOutput is the JSON output of "student certificate verify".

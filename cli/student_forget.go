@@ -25,15 +25,23 @@ func (p *program) studentForgetCommand() *cli.Command {
 		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and discard any data that arrives for them later"},
 		&cli.BoolFlag{Name: "exact", Usage: "treat each STUDENT as a full ID, and do not match the names of xAPI accounts"},
 		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator, which can take an hour after running jobs end"})
-	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
+	flags = append(studentListFlags(), flags...)
+	c := p.command("forget", "[STUDENT]...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
 are the files that contain them. Later extractions exclude the student, and models that were
 trained on the student's data are retrained. In a terminal, the command first shows what it found
-and asks for confirmation. Only admins can erase students. See "cohort docs erasure".`
+and asks for confirmation. Only admins can erase students. See "cohort docs erasure".
+
+To erase a class or a school, list the IDs in --file. If any ID has no data, nothing is erased
+without --unseen. It is safe to repeat an interrupted command.`
 	return c
 }
 
 func (p *program) forgetStudents(c *cli.Context) error {
+	requested, err := p.readStudentList(c)
+	if err != nil {
+		return err
+	}
 	var maskers []*mask.Masker
 	for _, ref := range c.StringSlice("mask-key") {
 		key, err := p.maskKey(ref)
@@ -46,7 +54,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	q, err := erasureRequest(c, api, maskers)
+	q, err := erasureRequest(c, api, requested, maskers)
 	if err != nil {
 		return err
 	}
@@ -54,7 +62,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := api.ForgetStudents(c.Context, q)
+	r, err := p.forgetInBatches(c.Context, api, q)
 	if err != nil {
 		return err
 	}
@@ -67,6 +75,9 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		return p.printJSON(r)
 	}
 	names := strings.Join(ids, ", ")
+	if c.IsSet("file") {
+		names = plural(len(ids), "student")
+	}
 	if c.Bool("wait") && r.MLflowUnsearched {
 		p.printf("erased: %s. %s\n", names, remainsText(r))
 		return nil
@@ -83,16 +94,16 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	return nil
 }
 
-// erasureRequest returns the request for the command's arguments. The keys of the maskers never leave this machine, so it masks
-// every ID that an argument may match.
-func erasureRequest(c *cli.Context, api *client.Client, maskers []*mask.Masker) (q wire.ForgetStudentsRequest, err error) {
+// erasureRequest returns the request for the given IDs. The keys of the maskers never leave this machine, so it masks
+// every full ID that they may match.
+func erasureRequest(c *cli.Context, api *client.Client, ids []string, maskers []*mask.Masker) (q wire.ForgetStudentsRequest, err error) {
 	var sites dataplane.StudentSites
 	if len(maskers) > 0 && !c.Bool("exact") {
 		if sites, err = listStudentSites(c.Context, api); err != nil {
 			return q, err
 		}
 	}
-	for _, id := range c.Args().Slice() {
+	for _, id := range ids {
 		student := wire.StudentToForget{
 			Student: id, Exact: c.Bool("exact"), Masked: maskWithEach(maskers, id), MaskedFullIDs: map[string]map[string]string{},
 		}
@@ -127,26 +138,31 @@ func maskWithEach(maskers []*mask.Masker, id string) map[string]string {
 // confirmErasure returns the full IDs of the students to erase. It returns an error if a student has no data and --unseen is
 // not set, or if the user declines the confirmation prompt.
 func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.ForgetStudentsRequest) (ids []string, err error) {
-	found, err := api.FindStudents(c.Context, q)
+	found, err := p.findInBatches(c.Context, api, q)
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range found.Students {
-		if s.Attempts == 0 && len(s.Datasets) == 0 && !s.Forgotten && !c.Bool("unseen") {
-			return nil, &exitError{code: exitNotFound, text: fmt.Sprintf(
-				"no data was found for student %q; pass --unseen to exclude this ID from future data anyway", s.Student)}
-		}
+	if err := checkAllSeen(found); err != nil && !c.Bool("unseen") {
+		return nil, err
+	}
+	for _, s := range found {
 		ids = append(ids, cmp.Or(oneLine(s.FullID), s.Student))
 	}
 	if c.Bool("yes") || !onTerminal(p.in) || !onTerminal(p.err.w) {
+		if c.IsSet("file") {
+			p.inform("%s", summariseFound(found))
+		}
 		return ids, nil
 	}
-	for k, s := range found.Students {
+	for k, s := range found[:min(len(found), maxNamedStudents)] {
 		text := fmt.Sprintf("%s: %d attempts, and answers in %d datasets", ids[k], s.Attempts, len(s.Datasets))
 		if s.Forgotten {
 			text = ids[k] + " has already been erased"
 		}
 		p.err.printf("%s\n", text)
+	}
+	if len(found) > maxNamedStudents {
+		p.err.printf("...\n%s\n", summariseFound(found))
 	}
 	if !p.confirm(c.Context, "Erase this data permanently?") {
 		return nil, &exitError{code: exitFailed, text: "nothing was erased"}
@@ -158,23 +174,31 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 func (p *program) awaitErasure(ctx context.Context, api *client.Client, students []*wire.ForgottenStudent) (r wire.ForgottenReply, err error) {
 	p.inform("the erasure is recorded; waiting until the data has left every disk, which can take an hour after running jobs end")
 	p.inform("Ctrl-C only stops the waiting; \"cohort student forgotten\" shows the progress")
+	isAwaited := map[string]bool{}
+	for _, s := range students {
+		isAwaited[s.ID] = true
+	}
 	said := ""
+	reported := 0
 	for {
 		if r, err = api.Forgotten(ctx); err != nil {
 			return r, err
 		}
-		r.Students = slices.DeleteFunc(r.Students, func(s *wire.ForgottenStudent) bool {
-			return !slices.ContainsFunc(students, func(o *wire.ForgottenStudent) bool { return o.ID == s.ID })
-		})
-		left := slices.ContainsFunc(r.Students, func(s *wire.ForgottenStudent) bool { return s.Erased == 0 })
-		if !left && len(r.Disks) == 0 {
+		r.Students = slices.DeleteFunc(r.Students, func(s *wire.ForgottenStudent) bool { return !isAwaited[s.ID] })
+		erased := slices.DeleteFunc(slices.Clone(r.Students), func(s *wire.ForgottenStudent) bool { return s.Erased == 0 })
+		if len(erased) != reported {
+			reported = len(erased)
+			p.reportStudents("replaced the files of", reported, len(r.Students))
+		}
+		if len(erased) == len(r.Students) && len(r.Disks) == 0 {
 			return r, nil
 		}
 		if text := remainsText(r); text != said && text != "" {
 			p.err.printf("%s\n", text)
 			said = text
 		}
-		if !sleep.For(ctx, time.Second) {
+		pause := time.Duration(min(1+len(students)/1000, 30)) * time.Second // each response lists all students
+		if !sleep.For(ctx, pause) {
 			return r, ctx.Err()
 		}
 	}

@@ -1,0 +1,106 @@
+package cli
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/wire"
+)
+
+var studentListCases = []struct{ name, text, column, want, wantErr string }{
+	{name: "plain", text: "ada\nben", want: "ada+ben"},
+	{name: "Windows", text: "\ufeffStudent ID\r\nada\r\n\r\n ben \r\nada\r\n", want: "ada+ben"},
+	{name: "UTF-16", text: "\xff\xfea\x00\r\x00\n\x00\xe9\x00", want: "a+é"},
+	{name: "Windows-1252", text: "ren\xe9e\rben\r", want: "renée+ben"},
+	{name: "spellings", text: "id\n12\n12.0\n012\n", want: "12+012"},
+	{name: "quotes and empty cells", text: "\"a,b\";;\n;;\nauth0|7;;\n", want: "a,b+auth0|7"},
+	{name: "an ID like a header", text: "ada\nuser\nben\n", want: "ada+user+ben"},
+	{name: "named header", text: "\nNumber\n7\n", column: "number", want: "7"},
+	{name: "table", text: "name;student_id\nAda;7\nBen;8\n", want: "7+8"},
+	{name: "chosen column", text: "user_id,student_id\n1,7\n", column: "student_id", want: "7"},
+	{name: "JSON lines", text: `{"student": "ada"}` + "\n", want: "ada"},
+	{name: "two candidates", text: "user_id,student_id\n1,7\n", wantErr: "--column"},
+	{name: "row numbers", text: "id,pupil_no\n1,7\n", wantErr: "--column"},
+	{name: "missing column", text: "ada\nben\n", column: "number", wantErr: "number"},
+	{name: "rounded number", text: "7\n\n1.23E+15\n", wantErr: "ids.csv, line 3"},
+}
+
+func TestParseStudentList_ReadsFilesAsPeopleSaveThem(t *testing.T) {
+	t.Parallel()
+	for _, test := range studentListCases {
+		t.Run(test.name, func(t *testing.T) {
+			list, err := parseStudentList(t.Context(), "ids.csv", []byte(test.text), test.column)
+			if test.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), test.wantErr) {
+					t.Errorf("error = %v, want %q", err, test.wantErr)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := strings.Join(list.ids, "+"); got != test.want {
+				t.Errorf("IDs = %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func FuzzParseStudentList_GivesSafeAndDistinctFileNames(f *testing.F) {
+	for _, test := range studentListCases {
+		f.Add(test.text)
+	}
+	f.Add("ada\nAda\n../../x\na/b\na_b\na\\b\n..\n" + strings.Repeat("x", 300))
+	f.Fuzz(func(t *testing.T, text string) {
+		list, err := parseStudentList(t.Context(), "ids.csv", []byte(text), "")
+		if err != nil {
+			return
+		}
+		owners := map[string]string{}
+		for _, id := range list.ids {
+			name := strings.ToLower(certificateFileName(id))
+			if name != filepath.Base(name) {
+				t.Errorf("name for %q = %q, want no directory", id, name)
+			}
+			if len(name) > 100 {
+				t.Errorf("name for %q has %d bytes, want at most 100", id, len(name))
+			}
+			if other, ok := owners[name]; ok {
+				t.Errorf("%q and %q both get the name %q, want distinct names", id, other, name)
+			}
+			owners[name] = id
+		}
+	})
+}
+
+func TestSplitErasureRequest_LimitsStudentsAndBytes(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		students, idBytes int
+		want              []int
+	}{
+		{students: 5_000, idBytes: 36, want: []int{5_000}},
+		{students: 5_001, idBytes: 36, want: []int{5_000, 1}},
+		{students: 50, idBytes: 64 << 10, want: []int{48, 2}},
+	} {
+		students := slices.Repeat([]wire.StudentToForget{{Student: strings.Repeat("x", test.idBytes)}}, test.students)
+		var got []int
+		for _, batch := range splitErasureRequest(wire.ForgetStudentsRequest{Students: students}) {
+			got = append(got, len(batch.Students))
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("batch sizes = %v, want %v", got, test.want)
+		}
+	}
+}
+
+func TestMissingCertificates_ExitWithConflictWhilePending(t *testing.T) {
+	t.Parallel()
+	var missing missingCertificates
+	missing.addStudent("ada", &wire.Error{Code: wire.CodeConflict})
+	if got := exitCode(missing.asError(), nil); got != exitConflict {
+		t.Errorf("exit code = %d, want %d", got, exitConflict)
+	}
+}
