@@ -22,6 +22,8 @@ import (
 
 const (
 	maxStudentListBytes = 256 << 20
+	// maxHeaderLine is the last line of a single column that can be its header.
+	maxHeaderLine = 20
 	// maxNamedStudents is the number of students above which messages summarise them.
 	maxNamedStudents = 10
 )
@@ -105,11 +107,20 @@ type studentList struct {
 func parseStudentList(ctx context.Context, name string, data []byte, column string) (*studentList, error) {
 	list := &studentList{column: column, seen: map[string]bool{}, masker: mask.New(nil)}
 	cells, isSingleColumn := splitSingleColumn(data)
-	first := slices.IndexFunc(cells, func(cell string) bool { return value.Name(cell) != "" })
-	if first >= 0 && (strings.EqualFold(cells[first], column) || (column == "" && isStudentHeader(cells[first]))) {
-		list.column = cells[first]
-		cells[first] = ""
-	} else if !isSingleColumn || column != "" {
+	header := slices.IndexFunc(cells[:min(len(cells), maxHeaderLine)], func(cell string) bool {
+		if column == "" {
+			return isStudentHeader(cell)
+		}
+		return strings.EqualFold(cell, column)
+	})
+	switch {
+	case header > 0 && column == "" && value.Name(strings.Join(cells[:header], "")) != "":
+		return nil, usagef("%s, line %d: %q may be a header or an ID: pass --column %[3]q to skip the lines above it, or begin "+
+			"the file with the header \"student\"", name, header+1, cells[header])
+	case header >= 0:
+		list.column = cells[header]
+		clear(cells[:header+1])
+	case !isSingleColumn || column != "":
 		open := func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil }
 		return list, list.addTable(ctx, decode.File{Name: name, Open: open})
 	}

@@ -31,7 +31,10 @@ func recordSchoolAttempts(t testing.TB, url string, count int) (ids []string) {
 		ids = append(ids, id)
 		var attempts []wire.Attempt
 		for k := range 10 {
-			attempts = append(attempts, wire.Attempt{ID: fmt.Sprint(id, "-", k), Skill: strconv.Itoa(k % 4), Correct: k%4 > student%3})
+			attempts = append(attempts, wire.Attempt{
+				ID: fmt.Sprint(id, "-", k), Skill: strconv.Itoa(k % 4), Correct: k%4 > student%3,
+				Time: time.Now().Add(time.Duration(k-60) * time.Minute).UnixMicro(),
+			})
 		}
 		senders.Go(func() error {
 			_, err := api.SendAttempts(t.Context(), "", id, attempts)
@@ -101,6 +104,9 @@ func measureSchoolErasure(b *testing.B, students int) time.Duration {
 	job = strings.Replace(job, "epochs: 2", "epochs: 2, lr: 0.05", 1) // so that the retraining passes its gate
 	run("", "job", "run", write(b, "job.yaml", job)).expect(b, 0, "")
 	run("", "data", "export", "weekly").expect(b, 0, "")
+	if b.Failed() {
+		b.FailNow()
+	}
 	list := strings.Join(ids[:students], "\n")
 	dir := b.TempDir()
 	awaitCertificates := func(list string) {
