@@ -102,6 +102,7 @@ const (
 	CmdUpdateLeftovers    Number = 185
 
 	CmdRecordDownload Number = 190
+	CmdPutSuperset    Number = 191
 
 	CmdSuspendNode Number = 200
 	CmdResumeNode  Number = 201
@@ -205,6 +206,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdUpdateLeftovers:    {featurelevel.CompleteErasure, "update_leftovers", ""},
 
 	CmdRecordDownload: {featurelevel.BatchScores, "record_download", "$job $content"},
+	CmdPutSuperset:    {featurelevel.RoutineErasure, "put_superset", ""},
 
 	CmdLimitStage: {featurelevel.GrowthLimit, "limit_stage", ""},
 
