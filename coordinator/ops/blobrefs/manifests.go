@@ -116,12 +116,10 @@ func parseLinks(text []byte, f format) (links []link) {
 				add(opaque, p.Hash)
 			}
 		}
-	case modelManifest:
+	case modelManifest: // the records of the version and its job keep the weights, shards and features, until an erasure
 		m := decodeLeniently[wire.ModelManifest](text)
-		add(opaque, m.Weights, m.Folds)
+		add(opaque, m.Folds)
 		add(partList, m.Dataset)
-		add(shardSet, m.Shards)
-		add(featureSet, m.Features)
 		add(extraction, m.Extraction)
 	case extraction, baseExtraction:
 		e := decodeLeniently[lake.Extraction](text)

@@ -46,6 +46,9 @@ type marker struct {
 	known func(hash string) bool
 	seen  map[string]reach
 	queue []visit
+
+	listing  map[string]bool // the blobs that list the files of journals
+	outdated map[string]bool // blobs that only a record or a journal can keep; see findOutdated
 }
 
 // reach says which of a manifest's references are needed.
@@ -78,7 +81,11 @@ func Needed(ctx context.Context, v *state.View, blobs lake.Blobs, known func(has
 		}
 	}
 	known = func(hash string) bool { return (held(hash) || (hash != "" && listing[hash])) && !v.IsErased(hash) }
-	m := &marker{blobs: blobs, known: known, seen: map[string]reach{}}
+	m := &marker{blobs: blobs, known: known, seen: map[string]reach{}, listing: listing}
+	var err error
+	if m.outdated, err = m.findOutdated(ctx, v); err != nil {
+		return nil, err
+	}
 	for _, s := range v.AttemptSegments(0) {
 		if known(s.Hash) {
 			m.seen[s.Hash] = all // no need to read it, because a segment references no blobs
@@ -140,7 +147,7 @@ func (m *marker) follow(ctx context.Context, v visit) error {
 		return err
 	}
 	for _, hash := range f.found {
-		if hash != e.Base {
+		if hash != e.Base && (!m.outdated[hash] || m.listing[v.hash]) {
 			m.add(all, hash)
 		}
 	}
