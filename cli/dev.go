@@ -26,6 +26,10 @@ func (p *program) devCommand() *cli.Command {
 			Usage: "`REFERENCE` to the job files' mask.key, so that students start with their history from the model's dataset " +
 				"(default: env:MASK_KEY if that variable is set, otherwise the public key)",
 		},
+		&cli.StringFlag{
+			Name:  "erasure-deadline",
+			Usage: "let models that were trained on an erased student remain for up to `DURATION`, such as 21d (default: retrain at once)",
+		},
 		execFlag(),
 		&cli.StringFlag{Name: "alerts", Usage: "read alert rules and receivers from the alerts section of `FILE`"},
 		logFlag("warn"), logFormatFlag(),
@@ -70,9 +74,14 @@ func (p *program) dev(c *cli.Context) (err error) {
 	if err != nil {
 		return usagef("--mask-key: %v", err)
 	}
+	deadline, err := node.ParseErasureDeadline(c.String("erasure-deadline"))
+	if err != nil {
+		return usagef("--erasure-deadline: %v", err)
+	}
 	cluster, err := node.Start(c.Context, node.Config{
 		Alerts: alerts, Workers: c.Int("workers"), DataDir: dir, HTTP: c.String("http"), Insecure: c.Bool("insecure"),
 		Kernels: c.String("kernels"), Exec: c.StringSlice("exec"), Version: versionText(), Logger: log, MaskKey: maskKey,
+		ErasureDeadline: deadline,
 	})
 	if err != nil {
 		return err

@@ -30,6 +30,9 @@ func describeForgotten(v *wire.ModelVersion) string {
 		return "it was trained on students who have been erased" + since + ", and its weights were deleted"
 	case v.Remaining == nil:
 		return ""
+	case v.Remaining.Job == "" && v.Remaining.HasDeadline():
+		return "it was trained on students who have been erased" + since + "; its weights will be deleted by " +
+			formatDeadline(v.Remaining.Deadline)
 	case v.Remaining.Job == "":
 		return "it was trained on students who have been erased" + since + "; the model will be retrained without them"
 	}

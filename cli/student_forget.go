@@ -28,8 +28,9 @@ func (p *program) studentForgetCommand() *cli.Command {
 	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
 are the files that contain them. Later extractions exclude the student, and models that were
-trained on the student's data are retrained. In a terminal, the command first shows what it found
-and asks for confirmation. Only admins can erase students. See "cohort docs erasure".`
+trained on the student's data are retrained, at once or by the coordinators' erasure.deadline. In a
+terminal, the command first shows what it found and asks for confirmation.
+Only admins can erase students. See "cohort docs erasure".`
 	return c
 }
 
@@ -71,8 +72,9 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		p.printf("erased: %s. %s\n", names, remainsText(r))
 		return nil
 	}
-	if c.Bool("wait") && len(r.Models) > 0 {
+	if c.Bool("wait") && awaitsModels(r) {
 		p.printf("erased: %s. Models that were trained on erased students remain; run \"cohort student forgotten\" to see the progress.\n", names)
+		p.printf("%s", deadlineNotice(latestDeadline(r.Students)))
 		return nil
 	}
 	if c.Bool("wait") {
@@ -80,6 +82,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		return nil
 	}
 	p.printf("forgotten: %s. The data is being erased; run \"cohort student forgotten\" to see the progress.\n", names)
+	p.printf("%s", deadlineNotice(latestDeadline(r.Students)))
 	return nil
 }
 
@@ -148,6 +151,7 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 		}
 		p.err.printf("%s\n", text)
 	}
+	p.err.printf("%s", deadlineNotice(found.Deadline))
 	if !p.confirm(c.Context, "Erase this data permanently?") {
 		return nil, &exitError{code: exitFailed, text: "nothing was erased"}
 	}

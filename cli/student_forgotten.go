@@ -53,6 +53,9 @@ func (p *program) printErasureRecords(r wire.ForgottenReply) error {
 	return printList(p, r.Students, func(s *wire.ForgottenStudent) string { return s.ID }, "RECORD | ASKED | ERASED", func(s *wire.ForgottenStudent) []string {
 		erased := "not yet"
 		if versions := blockers[s.ID]; len(versions) > 0 {
+			if s.Erased != 0 && s.Deadline != 0 {
+				erased = "data " + timeAgo(s.Erased, now) + ", models due " + formatDeadline(s.Deadline)
+			}
 			erased += ": waiting for " + strings.Join(versions, ", ")
 		} else if s.Erased != 0 {
 			erased = timeAgo(s.Erased, now)

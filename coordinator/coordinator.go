@@ -121,6 +121,8 @@ type Config struct {
 
 	// PublicSettings are further settings that GET /v1/debug/config reports. They must not contain secrets.
 	PublicSettings map[string]any
+
+	ErasureDeadline time.Duration // how long weights that were trained on an erased student may remain; 0 retrains at once
 }
 
 // DefaultLease is how long a worker may go without renewing its lease before its tasks are

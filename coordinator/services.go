@@ -67,7 +67,7 @@ func (n *Node) openServices() {
 		tracked.Declare().Named("mlflow"),
 		erasure.New(erasure.Config{
 			Core: core, MaskKey: n.cfg.MaskKey, Attempts: erasureLog{n}, Disk: erasureDisk{n, kept},
-			ItemSums: questions, Members: erasureMembers{n.consensus}, Runs: tracked,
+			ItemSums: questions, Members: erasureMembers{n.consensus}, Runs: tracked, Deadline: n.cfg.ErasureDeadline,
 		}).Named("erasure"),
 		backup.New(backup.Config{
 			Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,

@@ -15,7 +15,7 @@ func (n *Node) settings() map[string]any {
 	all := map[string]any{
 		"id": c.ID, "version": c.Version, "feature_level": n.core.State.Read().Level(), "data_dir": c.DataDir,
 		"tls": c.Credentials != nil, "tls.plain_api": c.PlainAPI, "cors.origins": c.Origins, "retention": c.Retention,
-		"raft_election_timeout": c.Timings.Election.String(), "lease": c.Lease.String(),
+		"raft_election_timeout": c.Timings.Election.String(), "lease": c.Lease.String(), "erasure.deadline": c.ErasureDeadline.String(),
 		"alerts.conditions": conditions, "alerts.receivers": len(current.Receivers),
 		"backup.every": current.Backups.Every.String(), "backup.keep": current.Backups.Keep.String(),
 		"is_set": map[string]bool{

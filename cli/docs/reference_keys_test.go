@@ -104,6 +104,7 @@ func writeConfiguration(t *testing.T, b *strings.Builder) {
 		{"at_rest", "Encryption at rest"},
 		{"backup", "Scheduled backups"},
 		{"retention", "Retention of jobs"},
+		{"erasure", "Erasure of students"},
 		{"audit", "Audit log"},
 		{"alerts", "Alert rules and receivers"},
 	})

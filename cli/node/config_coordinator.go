@@ -75,6 +75,7 @@ type CoordinatorFile struct {
 	AtRest atrest.Setting     `yaml:"at_rest"`
 
 	Retention RetentionSection `yaml:"retention"`
+	Erasure   ErasureSection   `yaml:"erasure"`
 	Audit     AuditSection     `yaml:"audit"`
 }
 
@@ -105,6 +106,7 @@ func (f *CoordinatorFile) check(note jobfile.Noter) {
 	f.Alerts.Check("alerts", note)
 	f.Backup.check(note)
 	f.Retention.check(note)
+	f.Erasure.check(note)
 	f.Audit.check(note)
 	f.Login.Check("login", note)
 	f.CORS.check(note)
@@ -119,5 +121,6 @@ func (f *CoordinatorFile) Coordinator() Coordinator {
 		Join: f.Join, Advertise: f.Advertise, Insecure: f.Insecure, TLS: f.TLS.settings(), TrustedProxies: f.TrustedProxies,
 		RaftMultiplier: f.RaftMultiplier, MemoryMB: f.MemoryMB, Login: f.Login, Origins: f.CORS.Origins, Alerts: f.Alerts,
 		Backups: f.Backup.schedule(), AtRest: f.AtRest, Retention: f.Retention.rules(), Audit: f.Audit.rules(),
+		ErasureDeadline: f.Erasure.deadline(),
 	}
 }

@@ -63,6 +63,8 @@ type Coordinator struct {
 	Audit                      audit.Rules
 	keys                       *atrest.Keyring
 	resolver                   *net.Resolver // nil selects the system's resolver
+
+	ErasureDeadline time.Duration // how long weights that were trained on an erased student may remain; 0 retrains at once
 }
 
 // StartCoordinator locks the data directory, opens the listeners and starts the node.
@@ -193,7 +195,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config = coordinator.Config{
 		ID: w.ID, DataDir: w.DataDir, Keys: w.keys, Since: w.since, Version: w.Version, Logger: w.Logger, Origins: w.Origins, AdminToken: w.AdminToken, MaskKey: w.MaskKey, Rules: w.Alerts.Filled().Rules, Backups: w.Backups, Retention: w.Retention, Audit: w.Audit,
 		Timings:     consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
-		MemoryBytes: usableMemory(w.MemoryMB),
+		MemoryBytes: usableMemory(w.MemoryMB), ErasureDeadline: w.ErasureDeadline,
 	}
 	config.PublicSettings = map[string]any{
 		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,

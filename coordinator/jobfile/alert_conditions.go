@@ -120,7 +120,8 @@ const (
 	WhenStateMismatch = "state-mismatch"
 	// WhenErasureOverdue fires when a student's erasure has no certificate, or a coordinator has not removed the data from
 	// its disk. The rule's `for` delay starts at the erasure request. The alert stays open until the erasure is complete. A
-	// coordinator that has just started has ten minutes to clean its disk.
+	// coordinator that has just started has ten minutes to clean its disk. With `erasure.deadline`, the delay applies only to the
+	// student's data, and the models and the certificate are overdue at the deadline.
 	//
 	// Run `cohort student forgotten`, which lists the jobs, models and disks that block the erasure. See `cohort docs erasure`.
 	WhenErasureOverdue = "erasure-overdue"

@@ -141,10 +141,10 @@ func (s *school) unfinishedWork() error {
 			return fmt.Errorf("deployment %s is starting: %s", d.Model, d.Reason)
 		}
 	}
-	if erasure.IsDue(v) {
+	if erasure.IsDue(v, time.Now()) {
 		return fmt.Errorf("an erasure pass is due at index %d", v.Index())
 	}
-	if due := placement.DueRetrainings(v); len(due) > 0 {
+	if due := placement.DueRetrainings(v, time.Now().UnixMilli()); len(due) > 0 {
 		return fmt.Errorf("the retraining of %s@%d is due", due[0].Model, due[0].Version)
 	}
 	return nil

@@ -53,7 +53,7 @@ type UnsearchedFiles struct {
 // CleanedModel is a model with versions that were trained on an erased student's data.
 type CleanedModel struct {
 	Model     string             `json:"model"`
-	Forgotten []ForgottenVersion `json:"forgotten"`         // versions trained on the student's data; their weights are deleted, unless they equal the weights of the current version
+	Forgotten []ForgottenVersion `json:"forgotten"`         // versions trained on the student's data; their weights are deleted, unless they equal the weights of a version without the student
 	Current   *CurrentVersion    `json:"current,omitempty"` // the production version; nil if there is none, or if it is the starter
 }
 
@@ -61,6 +61,8 @@ type CleanedModel struct {
 type ForgottenVersion struct {
 	Version     int    `json:"version"`
 	WeightsHash string `json:"weights_sha256"`
+	// SameAs is a remaining version that has the same weights, although it was trained without the student.
+	SameAs int `json:"same_as,omitempty"`
 }
 
 // CurrentVersion is a version that was trained without the erased student. Anyone with its data and the mask key can
@@ -73,6 +75,8 @@ type CurrentVersion struct {
 	Students    int64  `json:"students"`
 	Mask        string `json:"mask"` // fingerprint of the mask key
 	JobFile     string `json:"job_file"`
+	// OthersErased is the number of other students who were erased after the training. Reproducing the weights needs their answers.
+	OthersErased int `json:"others_erased,omitempty"`
 }
 
 // SignedErasure is an erasure certificate signed by a coordinator.
@@ -164,7 +168,7 @@ func (c *ErasureCertificate) Describe() string {
 		var deleted, same []string
 		for _, version := range m.Forgotten {
 			ref := fmt.Sprintf("%s@%d", m.Model, version.Version)
-			if m.Current != nil && version.WeightsHash == m.Current.WeightsHash {
+			if version.SameAs != 0 || (m.Current != nil && version.WeightsHash == m.Current.WeightsHash) {
 				same = append(same, ref)
 			} else {
 				deleted = append(deleted, ref)
@@ -178,6 +182,9 @@ func (c *ErasureCertificate) Describe() string {
 		}
 		if m.Current != nil {
 			fmt.Fprintf(&b, " %s@%d is in production and was trained without the student.", m.Model, m.Current.Version)
+		}
+		if m.Current != nil && m.Current.OthersErased > 0 {
+			b.WriteString(" Reproducing its weights needs the answers of other students who were erased after its training.")
 		}
 	}
 	b.WriteString(describeUnsearched(c.Unsearched))

@@ -32,6 +32,8 @@ type ForgottenStudent struct {
 	// AccountName is the hash of the xAPI account name by which the erasure was requested, if the id also includes the site. It
 	// requires feature level 24.
 	AccountName string `json:"account_name,omitempty"`
+	// Deadline is when the weights that were trained on the student must be deleted; 0 means at once. It requires feature level 26.
+	Deadline int64 `json:"deadline_ms,omitempty"`
 	Meta
 }
 
@@ -201,12 +203,14 @@ type RemainingData struct {
 	Dataset    string `json:"dataset"`              // the training dataset without the erased students
 	Extraction string `json:"extraction,omitempty"` // the extraction from which the dataset was made
 	Folds      string `json:"folds,omitempty"`
-	// Students lists the ids of the students' erasure records; empty if they are unknown.
+	// Students lists the sorted ids of the students' erasure records; empty if they are unknown.
 	Students []string `json:"students,omitempty"`
 	// Job is the newest job that retrains the model on this data; see RetrainModel.
 	Job string `json:"job,omitempty"`
 	// Successor is the retrained version that has replaced this version in production. It is 0 below feature level 24.
 	Successor int `json:"successor,omitempty"`
+	// Deadline is the earliest deadline of the students' erasures. It is 0 if an erasure has none, or if the students are unknown.
+	Deadline int64 `json:"deadline_ms,omitempty"`
 }
 
 // CleanedDisk reports that a coordinator's disk no longer holds data of the students who were erased up to a log

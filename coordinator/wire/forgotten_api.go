@@ -28,6 +28,8 @@ type StudentToForget struct {
 // FoundStudents lists the data that the cluster holds about each student, in request order.
 type FoundStudents struct {
 	Students []FoundStudent `json:"students"`
+	// Deadline is the deadline that an erasure would get now; 0 if models are retrained at once.
+	Deadline int64 `json:"deadline_ms,omitempty"`
 }
 
 // FoundStudent lists the data that erasing a student would remove.

@@ -13,11 +13,13 @@ type Update string
 const (
 	UpdateData  Update = "data"  // only the dataset has changed
 	UpdateRules Update = "rules" // a serving rule, the mastery target or the mask key has changed, and possibly the dataset
+	// UpdateErasure means that the dataset is production's without the erased students, whose erasures wait for a deadline.
+	UpdateErasure Update = "erasure"
 )
 
 // acceptsUpdate reports whether the candidate may replace production without being better.
 func acceptsUpdate(g jobfile.GatesSpec, e Evaluation) bool {
-	return e.Update == UpdateRules || (e.Update == UpdateData && g.AcceptNewer)
+	return e.Update == UpdateRules || e.Update == UpdateErasure || (e.Update == UpdateData && g.AcceptNewer)
 }
 
 // productionGate returns the result of the gate "improvement", which compares the candidate with production.
@@ -30,6 +32,9 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 	if notWorse.Pass && isNearChance(e.Of) { // on meaningless outcomes, production is equally bad
 		notWorse.Pass = false
 		notWorse.Text += ", but it is close to chance, so the comparison shows nothing: check the data"
+	}
+	if e.Update == UpdateErasure {
+		return notWorse
 	}
 	if acceptsUpdate(g, e) {
 		notWorse.Text += fmt.Sprintf(" (new %s must not make the model worse)", e.Update)

@@ -23,6 +23,8 @@ func TestCheckGates_AcceptsAnUpdateUnlessItIsWorse(t *testing.T) {
 		{wire.UpdateData, false, 0.791, "starter, improvement", ""},
 		{wire.UpdateRules, false, 0.791, "", ""},
 		{wire.UpdateRules, false, 0.789, "improvement", ""},
+		{wire.UpdateErasure, false, 0.791, "", ""},
+		{wire.UpdateErasure, false, 0.789, "improvement", ""},
 		{"", true, 0.801, "improvement", "training settings"},
 	} {
 		g := jobfile.GatesSpec{Improvement: 0.0001, AcceptNewer: c.acceptNewer, Starter: true}

@@ -91,8 +91,15 @@ func relaxStarterGate(results []GateResult, margin float64) {
 // HasLearned reports whether the version was trained on the erased student s. It also returns true if the version was
 // trained on erased students whose identity is unknown.
 func (v *ModelVersion) HasLearned(s *ForgottenStudent) bool {
-	return v.Remaining != nil && (len(v.Remaining.Students) == 0 || slices.Contains(v.Remaining.Students, s.ID))
+	if v.Remaining == nil {
+		return false
+	}
+	_, isListed := slices.BinarySearch(v.Remaining.Students, s.ID)
+	return isListed || len(v.Remaining.Students) == 0
 }
+
+// HasDeadline reports whether a version was trained on erased students, and all their erasures have deadlines. r may be nil.
+func (r *RemainingData) HasDeadline() bool { return r != nil && r.Deadline != 0 }
 
 // IsRetired reports whether an erasure has deleted the version's weights, or has replaced the version with a retrained
 // version. Rollbacks skip such a version.

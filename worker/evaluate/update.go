@@ -42,12 +42,15 @@ func (c *comparison) findUpdate(ctx context.Context) (wire.Update, error) {
 		return "", err
 	}
 	hasNewKey, err := c.hasOtherMaskKey(ctx, old.Dataset)
+	awaitsRetraining := c.a.Production.Remaining.HasDeadline()
 	switch {
 	case err != nil:
 		return "", err
 	case hasNewKey, !old.ConfirmsProgress, c.rules != servingRulesOf(c.production.Model):
 		return wire.UpdateRules, nil
-	case old.Dataset != c.data.Set.Dataset && !c.sameWeights:
+	case old.Dataset == c.data.Set.Dataset && awaitsRetraining:
+		return wire.UpdateErasure, nil
+	case old.Dataset != c.data.Set.Dataset && (!c.sameWeights || awaitsRetraining):
 		return c.findDataUpdate(ctx, old.Dataset)
 	}
 	return "", nil

@@ -26,6 +26,8 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		old    wire.ModelManifest
 		inputs map[string]string
 		level  int
+
+		remaining *wire.RemainingData
 	}
 	for name, c := range map[string]struct {
 		change func(*setup)
@@ -42,6 +44,12 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		"other multi_skill": {func(s *setup) { s.old.MultiSkill = lake.First }, ""},
 		"previous level":    {func(s *setup) { s.level-- }, ""},
 		"tuned rate":        {func(s *setup) { s.inputs["best"] = r.put(map[string]float64{"train.lr": 0.123}) }, wire.UpdateData},
+		"erasure":           {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset} }, ""},
+		"erasure deadline":  {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset, Deadline: 1} }, wire.UpdateErasure},
+		"erasure deadline, new data and same weights": {func(s *setup) {
+			s.remaining = &wire.RemainingData{Dataset: earlier, Deadline: 1}
+			s.inputs["weights"] = production
+		}, wire.UpdateData},
 		"earlier rules and other dropout": {func(s *setup) {
 			s.old.ConfirmsProgress = false
 			s.old.Spec.Dropout += 0.1
@@ -58,7 +66,7 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		}
 		c.change(&s)
 		a := r.evaluation(s.inputs)
-		a.Production = &wire.Lineage{Manifest: r.put(s.old)}
+		a.Production = &wire.Lineage{Manifest: r.put(s.old), Remaining: s.remaining}
 		e := r.runAt(env, stagekind.Evaluate, s.level, a).Evaluation
 		if e.Update != c.want {
 			t.Errorf("%s: got the update %q, want %q", name, e.Update, c.want)

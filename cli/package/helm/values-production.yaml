@@ -7,6 +7,7 @@ coordinators:
   config:
     mask: {key: "env:MASK_KEY"}
     backup: {to: "s3://backups/cohort", every: 24h, keep: 720h, key: "env:BACKUP_KEY"}
+    # erasure: {deadline: 21d}   # recommended: three intervals of your schedule; see "cohort docs erasure"
     alerts:
       receivers: [{name: chat, kind: slack, url: "env:SLACK_URL"}]
 workers: {replicas: 4, cores: 8, memory: 32Gi, storage: 100Gi}

@@ -115,14 +115,7 @@ func (t *tx) eraseVersion(learned wire.LearnedVersion) *wire.Error {
 	}
 	changed := *v
 	changed.ModifyIndex = t.index
-	if v.Remaining == nil {
-		changed.Remaining = learned.Remaining
-	}
-	// An existing record without students means that the students are unknown. Adding some would make the list look
-	// complete.
-	if v.Remaining == nil || len(v.Remaining.Students) > 0 {
-		changed.Remaining = addLearnedFrom(changed.Remaining, learned.Students)
-	}
+	changed.Remaining = t.view().RemainingAfter(v, learned)
 	if learned.DropWeights {
 		if why := versionInUse(t.Txn, v); why != "" {
 			return refuseWith(wire.CodeConflict, "cannot drop the weights of %s@%d, because it %s", v.Model, v.Version, why)

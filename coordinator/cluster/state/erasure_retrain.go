@@ -1,6 +1,7 @@
 package state
 
 import (
+	"math"
 	"slices"
 
 	"cohort/coordinator/wire"
@@ -44,9 +45,20 @@ func retrainingJob(t *tx, model string) string {
 	return ""
 }
 
+// RemainingAfter returns a version's remaining data with the students and the deadline that result from an erasure pass.
+func (v *View) RemainingAfter(version *wire.ModelVersion, learned wire.LearnedVersion) *wire.RemainingData {
+	if version.Remaining == nil {
+		return v.addLearnedFrom(learned.Remaining, learned.Students)
+	}
+	if len(version.Remaining.Students) == 0 { // the students are unknown, and adding some would make the list look complete
+		return version.Remaining
+	}
+	return v.addLearnedFrom(version.Remaining, learned.Students)
+}
+
 // addLearnedFrom returns a copy of r whose Students field also lists the given students. That field holds the erased
 // students that the version was trained on. It returns r itself if r is nil or there are no students to add.
-func addLearnedFrom(r *wire.RemainingData, students []string) *wire.RemainingData {
+func (v *View) addLearnedFrom(r *wire.RemainingData, students []string) *wire.RemainingData {
 	if r == nil || len(students) == 0 {
 		return r
 	}
@@ -54,7 +66,21 @@ func addLearnedFrom(r *wire.RemainingData, students []string) *wire.RemainingDat
 	added.Students = slices.Concat(r.Students, students)
 	slices.Sort(added.Students)
 	added.Students = slices.Compact(added.Students)
+	added.Deadline = v.earliestDeadline(added.Students)
 	return &added
+}
+
+// earliestDeadline returns the earliest deadline of one or more erasure records, or 0 if a record has none.
+func (v *View) earliestDeadline(records []string) int64 {
+	earliest := int64(math.MaxInt64)
+	for _, id := range records {
+		student := firstRecord[wire.ForgottenStudent](v.txn, tableForgotten, "id", id)
+		if student == nil || student.Deadline == 0 {
+			return 0
+		}
+		earliest = min(earliest, student.Deadline)
+	}
+	return earliest
 }
 
 // putErasures stores erasure certificates.

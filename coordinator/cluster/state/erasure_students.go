@@ -31,6 +31,9 @@ func (t *tx) registerErasures(c wire.ForgetStudents) (string, *wire.Error) {
 			s.Exact = false
 			s.AccountName = ""
 		}
+		if t.level() < featurelevel.RoutineErasure {
+			s.Deadline = 0
+		}
 		s.CreateIndex = t.index
 		s.ModifyIndex = t.index
 		t.put(tableForgotten, &s)

@@ -79,7 +79,7 @@ func (g *generator) eraseVersion(c *wire.Erase, v *wire.ModelVersion) {
 // retrain starts the retraining jobs that the real scheduler finds due.
 func (g *generator) retrain() {
 	v := g.view()
-	for _, old := range placement.DueRetrainings(v) {
+	for _, old := range placement.DueRetrainings(v, g.now) {
 		j, ok := v.Job(nil, old.Job)
 		if !ok {
 			g.t.Fatalf("job %s, which created %s@%d, was deleted", old.Job, old.Model, old.Version)

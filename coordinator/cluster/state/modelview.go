@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Models lists the models by name.
@@ -87,7 +88,10 @@ func (v *View) productionLineage(s *wire.Stage) *wire.Lineage {
 		l.IsContinued = f.Datasets[0].Job == s.Job || f.Datasets[0].Dataset == s.Resolved["dataset"]
 	}
 	if r := version.Remaining; r != nil {
-		l.Remaining = &wire.RemainingData{Dataset: r.Dataset, Folds: r.Folds}
+		l.Remaining = &wire.RemainingData{Dataset: r.Dataset, Folds: r.Folds, Deadline: r.Deadline}
+		if v.Level() >= featurelevel.RoutineErasure {
+			l.Remaining.Extraction = r.Extraction
+		}
 	}
 	return l
 }

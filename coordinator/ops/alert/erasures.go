@@ -13,33 +13,43 @@ import (
 // cleanup yet, so old erasures would otherwise be overdue as soon as it joins.
 const cleanupGrace = 10 * time.Minute
 
-// findOverdueErasures returns one problem for all incomplete erasures that were requested at least delay milliseconds
-// ago, or nil. The problem names only the blockers. isOpen means that the rule already has an incident.
+// findOverdueErasures returns one problem for all overdue erasures, or nil. delay is the rule's delay in milliseconds.
+// The problem names only the blockers. isOpen means that the rule already has an incident.
 func findOverdueErasures(in Input, delay int64, isOpen bool) []problem {
-	deadline := in.Now - delay
-	due := slices.DeleteFunc(in.View.ForgottenStudents(nil), func(s *wire.ForgottenStudent) bool { return s.Requested > deadline })
-	blockers := slices.Concat(describeCertificateBlockers(in, due), describeUncleanDisks(in, due, isOpen))
+	requestedBy := in.Now - delay
+	due := slices.DeleteFunc(in.View.ForgottenStudents(nil), func(s *wire.ForgottenStudent) bool { return s.Requested > requestedBy })
+	blockers := slices.Concat(describeCertificateBlockers(in, requestedBy), describeUncleanDisks(in, due, isOpen))
 	if len(blockers) == 0 {
 		return nil
 	}
 	return []problem{{
-		key: "erasure", parts: blockers, since: deadline, text: "an erasure is overdue: " + joinFirst(blockers),
+		key: "erasure", parts: blockers, since: requestedBy, text: "an erasure is overdue: " + joinFirst(blockers),
 		todo: "See the remaining work with \"cohort student forgotten\"",
 	}}
 }
 
-// describeCertificateBlockers says why some of the students have no certificate. It returns nil if all are certified.
-func describeCertificateBlockers(in Input, students []*wire.ForgottenStudent) []string {
+// describeCertificateBlockers says why overdue erasures have no certificate. The files of an erasure are overdue if it was requested
+// by the time requestedBy. So are its models, unless it has a deadline of its own.
+func describeCertificateBlockers(in Input, requestedBy int64) []string {
+	var students []*wire.ForgottenStudent
 	uncertified := map[string]bool{}
-	for _, s := range students {
-		if _, isCertified := in.View.Erasure(nil, s); !isCertified {
+	for _, s := range in.View.ForgottenStudents(nil) {
+		areFilesDue := s.Requested <= requestedBy
+		isCertificateDue := areFilesDue
+		if s.Deadline != 0 {
+			isCertificateDue = s.Deadline <= in.Now
+		}
+		if areFilesDue || isCertificateDue {
+			students = append(students, s)
+		}
+		if _, isCertified := in.View.Erasure(nil, s); isCertificateDue && !isCertified {
 			uncertified[s.ID] = true
 		}
 	}
-	if len(uncertified) == 0 {
-		return nil
-	}
 	blockers := describeFileBlockers(in.View, students)
+	if len(uncertified) == 0 {
+		return blockers
+	}
 	for _, version := range in.Facts.BlockingVersions {
 		if slices.ContainsFunc(version.Records, func(id string) bool { return uncertified[id] }) {
 			blockers = append(blockers, shortenLine(version.Reason))

@@ -110,3 +110,22 @@ func TestErasureOverdue_GivesNewCoordinatorTimeToClean(t *testing.T) {
 	w.after(time.Hour)
 	w.expectBlocker("coordinator c4")
 }
+
+func TestErasureOverdue_FollowsTheDeadline(t *testing.T) {
+	t.Parallel()
+	const deadline = 21 * 24 * time.Hour
+	for blocker, delay := range map[string]time.Duration{"files": 24 * time.Hour, "latin@3": deadline} {
+		w := newWorld(t)
+		w.node("w1")
+		record := wire.ForgottenStudent{ID: "record-1", Salt: []byte("salt"), Requested: w.now, Deadline: w.now + deadline.Milliseconds()}
+		w.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{record}})
+		w.facts.BlockingVersions = []wire.BlockingVersion{{Reason: "latin@3 is in production", Records: []string{record.ID}}}
+		if blocker != "files" {
+			w.replaceFiles(record.ID)
+		}
+		w.after(delay - time.Second)
+		w.expect()
+		w.after(time.Second)
+		w.expectBlocker(blocker)
+	}
+}

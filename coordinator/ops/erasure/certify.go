@@ -58,7 +58,9 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 	for _, m := range models {
 		cleaned := wire.CleanedModel{Model: m.Name}
 		for _, old := range m.Forgotten {
-			cleaned.Forgotten = append(cleaned.Forgotten, wire.ForgottenVersion{Version: old.Version, WeightsHash: old.WeightsHash})
+			cleaned.Forgotten = append(cleaned.Forgotten, wire.ForgottenVersion{
+				Version: old.Version, WeightsHash: old.WeightsHash, SameAs: findSameWeights(v, old),
+			})
 		}
 		if m.Current != nil && !m.Current.Starter && current[m.Name] == nil { // the starter has no training to describe
 			if current[m.Name], err = s.describeVersion(ctx, v, m.Current); err != nil {
@@ -99,6 +101,6 @@ func (s *Service) describeVersion(ctx context.Context, v *state.View, version *w
 	}
 	return &wire.CurrentVersion{
 		Version: version.Version, WeightsHash: version.WeightsHash, Dataset: m.Dataset,
-		Events: data.Events, Students: data.Students, Mask: data.Mask, JobFile: text,
+		Events: data.Events, Students: data.Students, Mask: data.Mask, JobFile: text, OthersErased: countErasedStudents(version),
 	}, nil
 }

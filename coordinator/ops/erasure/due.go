@@ -1,7 +1,10 @@
 package erasure
 
 import (
+	"time"
+
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
@@ -10,9 +13,9 @@ import (
 // IsDue reports whether an erasure pass may have work to do. That is the case if:
 //
 //   - a student's erasure is unfinished;
-//   - a model version that was trained on an erased student is no longer in use but still has its weights; or
+//   - a model version that was trained on an erased student still has its weights, but is neither in use nor kept for a deadline; or
 //   - a deferred erasure of MLflow runs can now proceed.
-func IsDue(v *state.View) bool {
+func IsDue(v *state.View, now time.Time) bool {
 	if hasRunsToErase(v) {
 		return true
 	}
@@ -22,7 +25,7 @@ func IsDue(v *state.View) bool {
 		}
 	}
 	for _, m := range v.AllVersions() {
-		if m.Remaining != nil && m.HasWeights() && v.VersionInUse(m) == "" {
+		if m.Remaining != nil && m.HasWeights() && v.VersionInUse(m) == "" && !placement.KeepsWeights(v, m, now.UnixMilli()) {
 			return true
 		}
 	}

@@ -47,6 +47,7 @@ type finder struct {
 	uploads     map[string]bool           // uploads to erase; true if known to contain an erased student
 	producers   map[string]stagekind.Kind // the kind of stage that produced each blob
 	incomplete  map[string]bool           // blobs that are written off or reference a written-off blob
+	keptWeights map[string]bool           // weights that stay because of a deadline, even if a checkpoint or another version has the same hash
 	segments    []string                  // blobs of the attempt log that contain erased students
 	found       Found
 }
@@ -65,7 +66,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	f := &finder{
 		search: s, view: v, blobs: blobs, eraser: lake.NewEraser(blobs, forgotten), forgotten: forgotten, now: now,
 		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, producers: map[string]stagekind.Kind{},
-		incomplete: map[string]bool{},
+		incomplete: map[string]bool{}, keptWeights: map[string]bool{},
 	}
 	f.eraser.DropLost = len(pendingStudents(v)) > 0
 	f.eraser.Clean = s.cleanFiles(v)
@@ -86,8 +87,8 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	f.findProducers(jobs)
 	for _, look := range []func(context.Context) error{
 		f.findInStandalone,
+		f.findAffectedVersions, // before the jobs, whose search needs keptWeights
 		func(ctx context.Context) error { return f.findInJobs(ctx, jobs) },
-		f.findAffectedVersions,
 	} {
 		if err := look(ctx); err != nil {
 			return Found{}, err
@@ -161,7 +162,7 @@ func (f *finder) searchBlob(ctx context.Context, c stagekind.Content, hash strin
 // reason.
 func (f *finder) isTainted(hash string) bool {
 	successor, ok := f.successors[hash]
-	return hash == wire.ErasedFile || (ok && successor != hash)
+	return hash == wire.ErasedFile || (ok && successor != hash && !f.keptWeights[hash])
 }
 
 // findInJobs searches the inputs and outputs of the jobs' stages.
@@ -270,7 +271,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 	}
 	f.found.Readers = slices.Clone(f.found.Waiting)
 	for hash, successor := range f.successors {
-		if successor == hash || !f.replaceable[hash] {
+		if successor == hash || !f.replaceable[hash] || f.keptWeights[hash] {
 			continue
 		}
 		f.found.Replaced[hash] = successor

@@ -145,7 +145,7 @@ func TestErasure_KeepsInputsOfUnfinishedJob(t *testing.T) {
 		t.Fatalf("at the end: %+v", f)
 	}
 	c.apply(wire.CmdErase, f.Erase)
-	if v := c.state.Read(); erasure.IsDue(v) || v.ForgottenStudents(nil)[0].Erased == 0 {
+	if v := c.state.Read(); erasure.IsDue(v, time.Now()) || v.ForgottenStudents(nil)[0].Erased == 0 {
 		t.Error("the student is not erased")
 	}
 	if f := c.find(); !f.IsEmpty() {

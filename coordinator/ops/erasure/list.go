@@ -18,7 +18,7 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	if waiting := s.waiting.Load(); waiting != nil {
 		r.Waiting = append(r.Waiting, *waiting...)
 	}
-	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v) {
+	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v, s.Now()) {
 		r.Blocked = (*failed).Error()
 	}
 	r.Models = placement.BlockingVersions(v)

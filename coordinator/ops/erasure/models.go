@@ -31,6 +31,10 @@ func (f *finder) findAffectedVersions(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read the data of model %s@%d: %w", v.Model, v.Version, err)
 		}
+		if f.keepsWeights(v, l) {
+			l.DropWeights = false
+			f.keptWeights[v.Weights] = true
+		}
 		if (v.Remaining == nil && l.Remaining == nil) || (v.Remaining != nil && len(l.Students) == 0 && !l.DropWeights) {
 			continue
 		}

@@ -33,6 +33,8 @@ func (f *finder) removableFiles(jobs []*wire.Job) []string {
 
 // mayWriteErasedData reports whether a job may still output data files with erased students. Either the job uses such
 // files, or a running stage may have read its source before the erasure. It must be called after readByOpenJobs.
+//
+// A running evaluation counts too. It reads production's dataset, which is not among its inputs.
 func (f *finder) mayWriteErasedData(j *wire.Job) bool {
 	if !isReading(j) {
 		return false
@@ -43,7 +45,8 @@ func (f *finder) mayWriteErasedData(j *wire.Job) bool {
 	})
 	return slices.ContainsFunc(f.view.Stages(nil, j.ID), func(s *wire.Stage) bool {
 		hasData := usesData || (beganEarlier && s.Status == wire.Running)
-		return hasData && !s.Status.Final() && writesDataFiles(s.Kind)
+		isComparing := s.Kind == stagekind.Evaluate && s.Status == wire.Running
+		return hasData && !s.Status.Final() && (writesDataFiles(s.Kind) || isComparing)
 	})
 }
 

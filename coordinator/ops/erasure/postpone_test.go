@@ -47,3 +47,15 @@ func TestErasure_KeepsFilesThatRunningStageMayOutput(t *testing.T) {
 		}
 	}
 }
+
+func TestErasure_KeepsFilesDuringAnEvaluation(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	_, record := c.dataset("ada", "ben")
+	c.end("import", c.begin("import", stagekind.Import, nil), map[string]string{"dataset": record.ID}, record)
+	c.begin("evaluate", stagekind.Evaluate, nil)
+	c.forget("ada")
+	if got := c.find().Removed; len(got) > 0 {
+		t.Errorf("removed files = %v, want none", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"cohort/coordinator/ops/erasure"
 	"cohort/coordinator/stagekind"
@@ -32,7 +33,7 @@ func TestFind_RedactsIDLeftByEarlierErasure(t *testing.T) {
 	c.apply(wire.CmdErase, wire.Erase{Students: []string{c.state.Read().ForgottenStudents(nil)[0].ID}})
 	before := *c.state.Read().ForgottenStudents(nil)[0]
 
-	for pass := 0; erasure.IsDue(c.state.Read()); pass++ {
+	for pass := 0; erasure.IsDue(c.state.Read(), time.Now()); pass++ {
 		if pass == 3 {
 			t.Fatalf("the erasure does not end: %+v", c.find())
 		}

@@ -101,6 +101,7 @@ func (s *Service) commandOf(v *state.View, students []match, restored []wire.For
 	for _, student := range students {
 		for k, id := range idsOf(student.Student) {
 			record := NewRecord(salt, id, s.maskKeys(), student.Masked, s.Now().UnixMilli())
+			record.Deadline = s.deadlineOf(v, record.Requested)
 			record.Exact = student.Exact && v.Level() >= featurelevel.StudentSites
 			if k == 0 && student.accountName != "" {
 				record.AccountName = wire.HashStudent(salt, student.accountName)

@@ -23,7 +23,8 @@ func (s *Service) retrain(ctx context.Context) {
 	seen := uint64(0) // index of the last state that was processed successfully
 	for wait := time.Second; sleep.For(ctx, wait); {
 		v := s.State.Read()
-		if v.Level() < wire.CmdRetrainModel.Level() || v.Index() == seen {
+		isIdle := v.Index() == seen && len(placement.DueRetrainings(v, s.Now().UnixMilli())) == 0 // a cutoff passes without a command
+		if v.Level() < wire.CmdRetrainModel.Level() || isIdle {
 			wait = time.Second
 			continue
 		}
@@ -44,7 +45,7 @@ func (s *Service) retrainDue(ctx context.Context, v *state.View) error {
 	for _, fallback := range fallbacks {
 		s.Try(ctx, fallback.Number, fallback.Body)
 	}
-	for _, old := range placement.DueRetrainings(v) {
+	for _, old := range placement.DueRetrainings(v, s.Now().UnixMilli()) {
 		err = errors.Join(err, s.submitRetraining(ctx, v, old))
 	}
 	return errors.Join(err, s.certifyDue(ctx, v))

@@ -123,7 +123,7 @@ func (l *leader) finish() int {
 	}
 	found, err := Find(l.t.Context(), l.State.Read(), l.Blobs, time.Now())
 	l.check(err)
-	if !found.IsEmpty() || IsDue(l.State.Read()) {
+	if !found.IsEmpty() || IsDue(l.State.Read(), l.Now()) {
 		l.t.Errorf("a full scan finds %+v", found)
 	}
 	return int(testutil.ToFloat64(l.metrics.segments) - before)

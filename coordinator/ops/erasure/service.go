@@ -18,6 +18,8 @@ import (
 type Config struct {
 	service.Core
 	MaskKey []byte // key that masks student IDs in datasets; if empty, only the default key is known
+	// Deadline is how long after a request the weights that were trained on the student may remain; 0 retrains at once.
+	Deadline time.Duration
 
 	Attempts AttemptLog
 	Disk     Disk
@@ -115,7 +117,7 @@ func (s *Service) eraseFiles(ctx context.Context) {
 		if len(v.ForgottenStudents(nil)) == 0 {
 			continue
 		}
-		due := IsDue(v)
+		due := IsDue(v, s.Now())
 		if !due && time.Since(lastUploads) > uploadsEvery {
 			lastUploads = time.Now()
 			due = HasUploads(v)

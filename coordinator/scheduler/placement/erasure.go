@@ -38,8 +38,7 @@ func LearnedModels(v *state.View, student *wire.ForgottenStudent) (models []Lear
 		}
 		learned.Current, _ = v.Version(nil, m.Name, m.Production)
 		current := learned.Current
-		awaitsOtherErasure := current != nil && current.Remaining != nil && !current.HasLearned(student)
-		if awaitsOtherErasure {
+		if current != nil && !current.HasLearned(student) && awaitsOtherErasures(student, current) {
 			why := fmt.Sprintf("%s@%d is in production and is being retrained to erase other students", current.Model, current.Version)
 			missing = append(missing, why)
 		}
@@ -51,12 +50,16 @@ func LearnedModels(v *state.View, student *wire.ForgottenStudent) (models []Lear
 // whyWeightsRemain explains why a version that was trained on an erased student's data still has its weights. It
 // returns "" if the weights have been deleted. version.Remaining must not be nil.
 func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
+	if !version.HasWeights() {
+		return ""
+	}
+	if why := whyWeightsAreKept(v, version); why != "" {
+		return why
+	}
 	ref := fmt.Sprintf("%s@%d", version.Model, version.Version)
 	use := v.VersionInUse(version) // "is in production", "has replicas" or ""
 	job, hasRetraining := v.Job(nil, version.Remaining.Job)
 	switch {
-	case !version.HasWeights():
-		return ""
 	case use == "":
 		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
 	case isRollingOut(v, version.Model) && (version.Stage == wire.Production || hasTraffic(v, version)):
@@ -75,6 +78,8 @@ func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 	case hasRetraining:
 		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"",
 			ref, use, job.ID, job.ID)
+	case version.Remaining.HasDeadline():
+		return fmt.Sprintf("%s %s, and will be retrained unless a run replaces it by %s", ref, use, describeCutoff(v, version))
 	}
 	return fmt.Sprintf("%s %s", ref, use)
 }
@@ -86,12 +91,18 @@ func hasTraffic(v *state.View, version *wire.ModelVersion) bool {
 
 // DueErasures returns up to limit erased students whose certificates can be issued now.
 func DueErasures(v *state.View, limit int) (due []*wire.ForgottenStudent) {
+	isBlocked := map[string]bool{}
+	for _, version := range BlockingVersions(v) {
+		for _, id := range version.Records {
+			isBlocked[id] = true
+		}
+	}
 	for _, student := range v.ForgottenStudents(nil) {
 		_, isCertified := v.Erasure(nil, student)
 		if isCertified || student.Erased == 0 {
 			continue
 		}
-		if _, missing := LearnedModels(v, student); len(missing) == 0 {
+		if !isBlocked[student.ID] {
 			due = append(due, student)
 		}
 		if len(due) == limit {

@@ -14,13 +14,13 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// DueRetrainings returns the versions that must be retrained now, at most one per model.
-func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
+// DueRetrainings returns the versions that must be retrained now, at most one per model. now is in Unix milliseconds.
+func DueRetrainings(v *state.View, now int64) (due []*wire.ModelVersion) {
 	if v.Level() < wire.CmdRetrainModel.Level() {
 		return nil
 	}
 	for _, old := range replaceableVersions(v) {
-		if old.Remaining.Dataset != wire.ErasedFile && !wasRetrained(v, old) {
+		if old.Remaining.Dataset != wire.ErasedFile && !isBeforeCutoff(v, old, now) && !wasRetrained(v, old) {
 			due = append(due, old)
 		}
 	}

@@ -43,7 +43,7 @@ func erasedCourse(t *testing.T, source, starterCourse string) *traffic {
 // endRetraining runs the retraining that is due, reduced to its promote stage, which ends with the given result.
 func (h *traffic) endRetraining(r wire.TaskResult) (job string) {
 	h.t.Helper()
-	due := placement.DueRetrainings(h.s.Read())
+	due := placement.DueRetrainings(h.s.Read(), h.now)
 	if len(due) != 1 {
 		h.t.Fatalf("%d retrainings are due, want 1", len(due))
 	}
@@ -98,7 +98,7 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 			h.must(wire.CmdStopDeployment, wire.StopDeployment{Model: rasch})
 		},
 		"strict margin": func(h *traffic) {
-			c, _ := placement.Retrain(h.s.Read(), placement.DueRetrainings(h.s.Read())[0], wire.ModelManifest{})
+			c, _ := placement.Retrain(h.s.Read(), placement.DueRetrainings(h.s.Read(), h.now)[0], wire.ModelManifest{})
 			c.Stages = []wire.Stage{{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: []byte(`{"margin":0.005}`)}}
 			h.must(wire.CmdRetrainModel, c)
 			h.finishes(c.Job.ID, "evaluate", wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
@@ -114,7 +114,7 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 			h := erasedCourse(t, fromAttempts, "latin")
 			overtake(h)
 			h.endRetraining(wire.TaskResult{})
-			if due := placement.DueRetrainings(h.s.Read()); len(due) != 0 {
+			if due := placement.DueRetrainings(h.s.Read(), h.now); len(due) != 0 {
 				t.Errorf("%d retrainings are due after the repetition, want none", len(due))
 			}
 		})
@@ -126,7 +126,7 @@ func TestDueRetrainings_NeverDisplacesANewerVersion(t *testing.T) {
 	h.serveNow(2)
 	h.version(3)
 	h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 3, Stage: wire.Production})
-	if due := placement.DueRetrainings(h.s.Read()); len(due) != 0 {
+	if due := placement.DueRetrainings(h.s.Read(), h.now); len(due) != 0 {
 		t.Errorf("%d retrainings are due, want none", len(due))
 	}
 }

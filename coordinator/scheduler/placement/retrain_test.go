@@ -32,7 +32,7 @@ func (h *traffic) erase(version int, data string) {
 // retrain submits the retraining job that is due, reduced to one stage, and returns its ID.
 func (h *traffic) retrain() string {
 	h.t.Helper()
-	due := placement.DueRetrainings(h.s.Read())
+	due := placement.DueRetrainings(h.s.Read(), h.now)
 	if len(due) != 1 {
 		h.t.Fatalf("%d models are due, want 1", len(due))
 	}
@@ -58,7 +58,7 @@ func TestDueRetrainings_DoesNotRepeatRetrainingOnSameData(t *testing.T) {
 	job := h.retrain()
 	due := func(want int, when string) {
 		t.Helper()
-		if got := placement.DueRetrainings(h.s.Read()); len(got) != want {
+		if got := placement.DueRetrainings(h.s.Read(), h.now); len(got) != want {
 			t.Errorf("%s: %d models are due, want %d", when, len(got), want)
 		}
 	}
@@ -82,7 +82,7 @@ func TestDueRetrainings_WaitsForRolloutInProgress(t *testing.T) {
 	h := learned(t)
 	h.version(2)
 	h.start(2, specOf("canary"))
-	if due := placement.DueRetrainings(h.s.Read()); len(due) != 0 {
+	if due := placement.DueRetrainings(h.s.Read(), h.now); len(due) != 0 {
 		t.Errorf("due are %+v", due)
 	}
 }

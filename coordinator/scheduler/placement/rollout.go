@@ -273,6 +273,10 @@ func (r *rollout) stopUnused() {
 			keep = keepPrevious
 			reason = "the next version has been serving for an hour"
 		}
+		if r.hasReachedCutoff(version) {
+			keep = keepOthers
+			reason = "its weights must be deleted by an erasure's deadline"
+		}
 		if r.isDue(since + keep) {
 			r.stopReplicas(version, reason)
 			return

@@ -135,7 +135,7 @@ func isErasedFrom(v *state.View, r *wire.RemainingData, counted []wire.Attempt) 
 	}
 	removed := map[string]bool{} // keyed by masked ID, because several erasure records may refer to the same student
 	for _, record := range v.ForgottenStudents(nil) {
-		if slices.Contains(r.Students, record.ID) {
+		if _, isListed := slices.BinarySearch(r.Students, record.ID); isListed {
 			for _, masked := range record.Masked {
 				removed[masked] = true
 			}

@@ -1,0 +1,99 @@
+package placement
+
+import (
+	"fmt"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+const (
+	// reserveDivisor reserves a tenth of an erasure's period for busy workers, and for a person to repair a failed retraining.
+	reserveDivisor = 10
+	// reservedRuns allows for a retraining or rollout that is in progress, and for the retraining that must wait for it.
+	reservedRuns = 2
+)
+
+// cutoffOf returns the time at which the replacement of a version must begin, so that its weights are deleted by the deadline.
+// The version must have a deadline. Times are Unix milliseconds.
+func cutoffOf(v *state.View, version *wire.ModelVersion) int64 {
+	r := version.Remaining
+	lead := max(r.Deadline-r.Since, 0) / reserveDivisor
+	if j, ok := v.Job(nil, version.Job); ok {
+		lead += reservedRuns * max(j.Ended-j.Submitted, 0)
+	}
+	if d, ok := v.Deployment(nil, version.Model); ok && d.Status != wire.Ended {
+		lead += keepOthers
+		if d.Spec.Strategy == "canary" { // a job ends before its canary
+			lead += reservedRuns * int64(len(d.Spec.Canary)) * d.Spec.HoldMS()
+		}
+	}
+	return r.Deadline - lead
+}
+
+// isBeforeCutoff reports whether a version that was trained on erased students may still wait for a regular run.
+func isBeforeCutoff(v *state.View, version *wire.ModelVersion, now int64) bool {
+	return version.Remaining.HasDeadline() && !version.IsRetired() && now < cutoffOf(v, version)
+}
+
+// KeepsWeights reports whether a deadline lets a version keep its weights, even if the version is not in use. After the cutoff, it
+// keeps them only for unfinished jobs, whose references an erasure cannot remove.
+func KeepsWeights(v *state.View, version *wire.ModelVersion, now int64) bool {
+	return isBeforeCutoff(v, version, now) || (version.Remaining.HasDeadline() && findWeightsReader(v, version) != "")
+}
+
+// findWeightsReader returns the ID of an unfinished job that reads a version's weights, or "". It ignores replicas.
+func findWeightsReader(v *state.View, version *wire.ModelVersion) string {
+	for _, j := range v.OpenJobs() {
+		if j.Kind == string(stagekind.Serve) {
+			continue
+		}
+		for _, s := range v.Stages(nil, j.ID) {
+			for _, hash := range s.Resolved {
+				if hash == version.Weights {
+					return j.ID
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// describeCutoff says when the replacement of a version with a deadline begins.
+func describeCutoff(v *state.View, version *wire.ModelVersion) string {
+	format := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+	return fmt.Sprintf("%s (the deadline is %s)", format(cutoffOf(v, version)), format(version.Remaining.Deadline))
+}
+
+// whyWeightsAreKept is whyWeightsRemain for a version that has a deadline, and is neither serving nor in production. It returns ""
+// if the deadline is not the reason.
+func whyWeightsAreKept(v *state.View, version *wire.ModelVersion) string {
+	if !version.Remaining.HasDeadline() || version.Stage == wire.Production || hasTraffic(v, version) {
+		return ""
+	}
+	ref := fmt.Sprintf("%s@%d", version.Model, version.Version)
+	if d, ok := v.Deployment(nil, version.Model); ok && d.Next == version.Version {
+		return fmt.Sprintf("%s is being rolled out: see \"cohort deploy status %s\"", ref, version.Model)
+	}
+	if reader := findWeightsReader(v, version); reader != "" {
+		return fmt.Sprintf("%s keeps its weights at least until job %s has ended", ref, reader)
+	}
+	if version.IsRetired() {
+		return ""
+	}
+	return fmt.Sprintf("%s remains available until %s", ref, describeCutoff(v, version))
+}
+
+// awaitsOtherErasures reports whether a student's certificate waits for the retraining of a production version that was trained only
+// on other erased students. With deadlines it does not, because production may always have such students.
+func awaitsOtherErasures(student *wire.ForgottenStudent, production *wire.ModelVersion) bool {
+	return student.Deadline == 0 && production.Remaining != nil && !production.Remaining.HasDeadline()
+}
+
+// hasReachedCutoff reports whether a deployed version must no longer be kept for a rollback, because of an erasure's deadline.
+func (r *rollout) hasReachedCutoff(n int) bool {
+	version, ok := r.v.Version(nil, r.d.Model, n)
+	return ok && version.Remaining.HasDeadline() && r.isDue(cutoffOf(r.v, version))
+}
