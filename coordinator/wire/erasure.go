@@ -52,8 +52,10 @@ type UnsearchedFiles struct {
 
 // CleanedModel is a model with versions that were trained on an erased student's data.
 type CleanedModel struct {
-	Model     string             `json:"model"`
-	Forgotten []ForgottenVersion `json:"forgotten"`         // versions trained on the student's data; their weights are deleted, unless they equal the weights of a version without the student
+	Model string `json:"model"`
+	// Forgotten lists the versions that were trained on the student's data. Their weights are deleted, unless a version without the
+	// student has the same weights.
+	Forgotten []ForgottenVersion `json:"forgotten"`
 	Current   *CurrentVersion    `json:"current,omitempty"` // the production version; nil if there is none, or if it is the starter
 }
 

@@ -114,6 +114,11 @@ func (c *calendar) finishStage(job, stage string, r wire.TaskResult) {
 	r.Task = state.TaskID(job, stage, 0)
 	c.apply(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: r.Task, Node: "w", Session: "s"}}})
 	r.Token = c.State.Read().Index()
+	if lineage := c.State.Read().Assignments(nil, "w", "s")[0].Production; lineage != nil && lineage.Remaining != nil {
+		if lineage.Remaining.Deadline == 0 {
+			c.t.Error("the evaluation's lineage has no deadline, want production's deadline")
+		}
+	}
 	c.apply(wire.CmdTaskResult, r)
 }
 
