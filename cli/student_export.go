@@ -39,7 +39,7 @@ func (p *program) exportStudent(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	q, err := erasureRequest(c, api, maskers)
+	q, err := erasureRequest(c, api, c.Args().Slice(), maskers)
 	if err != nil {
 		return err
 	}

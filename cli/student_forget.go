@@ -29,8 +29,9 @@ func (p *program) studentForgetCommand() *cli.Command {
 	c := p.command("forget", "[STUDENT]...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
 are the files that contain them. Later extractions exclude the student, and models that were
-trained on the student's data are retrained. In a terminal, the command first shows what it found
-and asks for confirmation. Only admins can erase students. See "cohort docs erasure".
+trained on the student's data are retrained, at once or by the coordinators' erasure.deadline. In a
+terminal, the command first shows what it found and asks for confirmation.
+Only admins can erase students. See "cohort docs erasure".
 
 To erase a class or a school, list the IDs in --file. If any ID has no data, nothing is erased
 without --unseen. It is safe to repeat an interrupted command.`
@@ -78,8 +79,9 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		p.printf("erased: %s. %s\n", names, remainsText(r))
 		return nil
 	}
-	if c.Bool("wait") && len(r.Models) > 0 {
+	if c.Bool("wait") && awaitsModels(r) {
 		p.printf("erased: %s. Models that were trained on erased students remain; run \"cohort student forgotten\" to see the progress.\n", names)
+		p.printf("%s", deadlineNotice(latestDeadline(r.Students)))
 		return nil
 	}
 	if c.Bool("wait") {
@@ -87,6 +89,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		return nil
 	}
 	p.printf("forgotten: %s. The data is being erased; run \"cohort student forgotten\" to see the progress.\n", names)
+	p.printf("%s", deadlineNotice(latestDeadline(r.Students)))
 	return nil
 }
 
@@ -147,10 +150,11 @@ func maskWithEach(maskers []*mask.Masker, id string) map[string]string {
 // confirmErasure returns the full IDs of the students to erase. It returns an error if a student has no data and --unseen is
 // not set, or if the user declines the confirmation prompt.
 func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.ForgetStudentsRequest) (ids []string, err error) {
-	found, err := p.findInBatches(c.Context, api, q)
+	preview, err := p.findInBatches(c.Context, api, q)
 	if err != nil {
 		return nil, err
 	}
+	found := preview.Students
 	if err := checkAllSeen(found); err != nil && !c.Bool("unseen") {
 		return nil, err
 	}
@@ -176,6 +180,7 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 	if len(found) > maxNamedStudents {
 		p.err.printf("...\n%s\n", summariseFound(found))
 	}
+	p.err.printf("%s", deadlineNotice(preview.Deadline))
 	if !p.confirm(c.Context, "Erase this data permanently?") {
 		return nil, &exitError{code: exitFailed, text: "nothing was erased"}
 	}

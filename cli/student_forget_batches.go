@@ -35,15 +35,16 @@ func splitErasureRequest(q wire.ForgetStudentsRequest) (batches []wire.ForgetStu
 }
 
 // findInBatches previews an erasure of any size.
-func (p *program) findInBatches(ctx context.Context, api *client.Client, q wire.ForgetStudentsRequest) ([]wire.FoundStudent, error) {
-	var all []wire.FoundStudent
+func (p *program) findInBatches(ctx context.Context, api *client.Client, q wire.ForgetStudentsRequest) (wire.FoundStudents, error) {
+	var all wire.FoundStudents
 	for _, batch := range splitErasureRequest(q) {
 		found, err := api.FindStudents(ctx, batch)
 		if err != nil {
-			return nil, err
+			return all, err
 		}
-		all = append(all, found.Students...)
-		p.reportStudents("searched for", len(all), len(q.Students))
+		found.Students = append(all.Students, found.Students...)
+		all = found
+		p.reportStudents("searched for", len(all.Students), len(q.Students))
 	}
 	return all, nil
 }
@@ -76,7 +77,7 @@ func (p *program) reportStudents(step string, done, total int) {
 }
 
 func isUnseen(s wire.FoundStudent) bool {
-	return s.Attempts == 0 && len(s.Datasets) == 0 && !s.Forgotten
+	return s.Attempts == 0 && len(s.Datasets) == 0 && !s.OnlyInUploads && !s.Forgotten
 }
 
 // checkAllSeen returns an error that names the students without data, if there are any.

@@ -98,6 +98,9 @@ func (v *ModelVersion) HasLearned(s *ForgottenStudent) bool {
 	return isListed || len(v.Remaining.Students) == 0
 }
 
+// HasDeadline reports whether a version was trained on erased students, and all their erasures have deadlines. r may be nil.
+func (r *RemainingData) HasDeadline() bool { return r != nil && r.Deadline != 0 }
+
 // IsRetired reports whether an erasure has deleted the version's weights, or has replaced the version with a retrained
 // version. Rollbacks skip such a version.
 func (v *ModelVersion) IsRetired() bool {

@@ -18,11 +18,7 @@ func FindSupersets(ctx context.Context, v *state.View, blobs lake.Blobs) []wire.
 // SignDueCertificates issues the due certificates, as a leader with a clean attempt index does.
 func SignDueCertificates(ctx context.Context, core service.Core) error {
 	v := core.State.Read()
-	s := newService(Config{Core: core, Runs: noRuns{}, Members: withoutMembers{}})
+	s := newService(Config{Core: core, Runs: noRuns{}, Members: fixedMembers{"c1", "c2", "c3"}, Workers: workerCaches{}})
 	s.indexCleaned = v.ErasedThrough()
 	return s.certifyDue(ctx, v)
 }
-
-type withoutMembers struct{}
-
-func (withoutMembers) IDs() ([]string, error) { return nil, nil }
