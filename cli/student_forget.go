@@ -24,7 +24,7 @@ func (p *program) studentForgetCommand() *cli.Command {
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
 		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and discard any data that arrives for them later"},
 		&cli.BoolFlag{Name: "exact", Usage: "treat each STUDENT as a full ID, and do not match the names of xAPI accounts"},
-		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator, which can take an hour after running jobs end"})
+		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every disk, which can take an hour after running jobs end"})
 	flags = append(studentListFlags(), flags...)
 	c := p.command("forget", "[STUDENT]...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
@@ -85,7 +85,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		return nil
 	}
 	if c.Bool("wait") {
-		p.printf("nothing of %s is left\n", names)
+		p.printf("nothing of %s is left, except in any files and nodes that the certificate names\n", names)
 		return nil
 	}
 	p.printf("forgotten: %s. The data is being erased; run \"cohort student forgotten\" to see the progress.\n", names)
@@ -208,6 +208,9 @@ func (p *program) awaitErasure(ctx context.Context, api *client.Client, students
 			p.reportStudents("replaced the files of", reported, len(r.Students))
 		}
 		if len(erased) == len(r.Students) && len(r.Disks) == 0 {
+			if len(r.AbsentWorkers) > 0 {
+				p.inform("%s", remainsText(wire.ForgottenReply{AbsentWorkers: r.AbsentWorkers}))
+			}
 			return r, nil
 		}
 		if text := remainsText(r); text != said && text != "" {
@@ -233,6 +236,8 @@ func remainsText(r wire.ForgottenReply) string {
 			"; coordinators keep recently used files for up to an hour, because a new job may need them"
 	case r.MLflowUnsearched:
 		return "MLflow runs will be erased after their journal is restored; MLflow tracking is unavailable until then"
+	case len(r.AbsentWorkers) > 0:
+		return "these workers are down or outdated, and have not confirmed an empty cache: " + quoteFirstNames(r.AbsentWorkers)
 	}
 	return ""
 }

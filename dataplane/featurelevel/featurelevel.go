@@ -380,7 +380,7 @@ const (
 	DividedStages = 26
 	// Benchmarks records the CPU time and memory of tasks, and adds the jobs of "cohort bench cluster".
 	Benchmarks = 26
-	// CompleteErasure makes an erasure search uploads, delete the console output of commands, and commit the list of leftover files.
+	// CompleteErasure makes an erasure delete the console output of commands, and commit the list of leftover files.
 	CompleteErasure = 26
 	// RoutineErasure keeps the other students' features and scores through an erasure, and lets its retraining wait for a deadline.
 	RoutineErasure = 26

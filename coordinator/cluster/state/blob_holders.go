@@ -54,5 +54,5 @@ func (v *View) writeVersionsWithWeights(encoder *json.Encoder) error {
 // NeededJobs returns the finished jobs that other records depend on, each with a human-readable reason.
 func (v *View) NeededJobs() map[string]string { return neededJobs(v.txn) }
 
-// LastDeletion returns the index of the last CmdDeleteJobs that this process applied, or 0 if there was none.
+// LastDeletion returns the index of the last command with which this process deleted jobs or weights, or 0 if there was none.
 func (s *Store) LastDeletion() uint64 { return s.lastDeletion.Load() }

@@ -123,6 +123,7 @@ func (t *tx) eraseVersion(learned wire.LearnedVersion) *wire.Error {
 			return refuseWith(wire.CodeConflict, "cannot drop the weights of %s@%d, because it %s", v.Model, v.Version, why)
 		}
 		changed.Weights = ""
+		t.dropsWeights = true
 	}
 	t.put(tableVersions, &changed)
 

@@ -123,7 +123,7 @@ func (s *Store) apply(index uint64, env wire.Envelope) wire.Outcome {
 	s.addGarbage(t.garbage)
 	s.superseded.add(t.superseded)
 	t.recordOutcome(env.Request, out)
-	if env.Number == wire.CmdDeleteJobs {
+	if env.Number == wire.CmdDeleteJobs || t.dropsWeights {
 		s.lastDeletion.Store(index)
 	}
 	return out

@@ -22,6 +22,8 @@ type tx struct {
 
 	superseded []string        // see Store.WasSuperseded
 	touched    map[string]bool // IDs of the jobs whose records were written
+
+	dropsWeights bool // see Store.LastDeletion
 }
 
 // must returns v, or panics if err is not nil. It is for errors that only a bug, such as a wrong memdb schema, can

@@ -35,9 +35,10 @@ type CleanupStep func(ctx context.Context, v *state.View, through uint64) error
 
 const (
 	// After a failed cleanup, a coordinator waits for cleanRetry, or for cleanPauseFactor times as long as the cleanup
-	// took if that is longer.
+	// took if that is longer, up to maxCleanPause.
 	cleanRetry       = 2 * time.Second
 	cleanPauseFactor = 10
+	maxCleanPause    = time.Minute
 )
 
 // cleanDisk removes erased students' data from this coordinator's disk after each erasure command, until ctx ends. See
@@ -62,7 +63,7 @@ func (s *Service) cleanDisk(ctx context.Context) {
 			lastLogged = err.Error()
 			s.Log.Info("data of erased students may remain on this disk; retrying", "reason", err)
 		}
-		pause, cancel := context.WithTimeout(ctx, max(cleanRetry, cleanPauseFactor*time.Since(began)))
+		pause, cancel := context.WithTimeout(ctx, max(cleanRetry, min(cleanPauseFactor*time.Since(began), maxCleanPause)))
 		_ = change.Wait(pause) // a step that keeps failing must not delay the next erasure
 		cancel()
 	}
