@@ -130,9 +130,7 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 	holding := make([]bool, len(m.Parts))
 	affected := false
 	for k, p := range m.Parts {
-		holding[k], err = e.containsErased(p.Hash, m.Mask, func(visit func(string)) error {
-			return m.ReadPart(ctx, e.blobs, k, func(v dataplane.Event) error { visit(v.Student); return nil })
-		})
+		holding[k], err = e.searchPart(ctx, m, k)
 		if err != nil {
 			return "", fmt.Errorf("dataset %s: %w", id, err)
 		}
@@ -150,6 +148,29 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 	}
 	e.rewritten[key] = successor
 	return successor, nil
+}
+
+func (e *Eraser) searchPart(ctx context.Context, m *Manifest, k int) (holds bool, err error) {
+	return e.containsErased(m.Parts[k].Hash, m.Mask, func(visit func(string)) error {
+		return m.ReadPart(ctx, e.blobs, k, func(v dataplane.Event) error {
+			visit(v.Student)
+			return nil
+		})
+	})
+}
+
+// SearchParts adds the parts of a dataset that contain erased students to Holding. It writes nothing, and skips missing parts.
+func (e *Eraser) SearchParts(ctx context.Context, id string) error {
+	m, err := ReadManifest(ctx, e.blobs, id)
+	if err != nil {
+		return err
+	}
+	for k := range m.Parts {
+		if _, err := e.searchPart(ctx, m, k); err != nil && !errors.Is(err, ErrNotFound) {
+			return fmt.Errorf("dataset %s: %w", id, err)
+		}
+	}
+	return nil
 }
 
 // remaining summarizes the events of a dataset that remain after an erasure.

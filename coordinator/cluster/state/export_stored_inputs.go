@@ -51,7 +51,7 @@ func (v *View) storedInputsOf(s *wire.Stage) (records []exportRecord) {
 	if s.Kind != stagekind.Exec {
 		return nil
 	}
-	personal := []stagekind.Content{stagekind.ContentDerived, stagekind.ContentFolds, stagekind.ContentProfile}
+	personal := []stagekind.Content{stagekind.ContentDerived, stagekind.ContentFolds, stagekind.ContentProfile, stagekind.ContentScores}
 	for _, name := range slices.Sorted(maps.Keys(s.Resolved)) {
 		stage, output, _ := strings.Cut(s.Inputs[name], "/")
 		producer, ok := v.Stage(nil, s.Job, stage)

@@ -146,8 +146,10 @@ func (f *finder) searchBlob(ctx context.Context, c stagekind.Content, hash strin
 		successor, err = f.searchFeatures(ctx, hash)
 	case stagekind.ContentScores:
 		successor, err = f.searchScores(ctx, hash)
+	case stagekind.ContentModel:
+		return hash, f.searchOriginals(ctx, hash)
 	case stagekind.ContentDerived, stagekind.ContentGeneral, stagekind.ContentUpload, stagekind.ContentLearned, stagekind.ContentProfile,
-		stagekind.ContentModel, stagekind.ContentFileList:
+		stagekind.ContentFileList:
 		return hash, nil
 	}
 	f.incomplete[hash] = f.eraser.IsIncomplete(hash) || errors.Is(err, lake.ErrWrittenOff)
