@@ -102,11 +102,12 @@ func (n *Node) CaughtUp() bool {
 	return true
 }
 
-// IsCurrent reports whether this member's state is up to date. It is always true on the leader. A follower must have
-// applied everything up to the leader's commit index, and must have heard from the leader within the given duration.
+// IsCurrent reports whether this member's state is up to date. Even a leader must have caught up, because it replays its log only
+// after its election. A follower must also have applied everything up to the leader's commit index, and must have heard from the
+// leader within the given duration.
 func (n *Node) IsCurrent(silence time.Duration) bool {
 	if n.IsLeader() {
-		return true
+		return n.CaughtUp()
 	}
 	return n.CaughtUp() && time.Since(n.raft.LastContact()) <= silence && n.raft.AppliedIndex() >= n.raft.CommitIndex()
 }

@@ -28,14 +28,14 @@ const (
 )
 
 // errStaleState means that this coordinator's state may be stale, so it cannot tell which blobs are needed.
-var errStaleState = errors.New("this coordinator has not heard from the leader recently")
+var errStaleState = errors.New("this coordinator is catching up, or has not heard from the leader recently")
 
 // Config holds the service's dependencies.
 type Config struct {
 	service.Core
 	Rules wire.Retention
 	Files *blobs.Store // local blob store; nil if this coordinator has none
-	// IsCurrent reports whether the coordinator is the leader or has heard from the leader within the given duration.
+	// IsCurrent reports whether the state has caught up, and the coordinator leads or has heard from the leader within the given duration.
 	IsCurrent func(silence time.Duration) bool
 	// DeleteLogs deletes the logs of all jobs whose IDs are not returned by the jobs function.
 	DeleteLogs func(ctx context.Context, jobs func() []string) error
@@ -218,6 +218,9 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 	now, err := s.TrueTime(ctx)
 	if err != nil {
 		return found, fmt.Errorf("%w: %w", errStaleState, err)
+	}
+	if !s.IsCurrent(maxLeaderSilence) { // a stale state may lack an unfinished job
+		return found, errStaleState
 	}
 	v := s.State.Read()
 	since := sweepCutoff(v, grace, now.Earliest)
