@@ -369,6 +369,9 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 		p.inform("%v. Repair from an earlier backup with \"cohort operator verify --from WHERE\"", err)
 	}
 	p.warnOfCorruption(m)
+	if !c.IsSet("forgotten") {
+		p.inform("if a student was erased after the last write to this backup location, repeat that erasure (cohort docs erasure)")
+	}
 	if tokens, err := tokensOf(c.Context, from, m); err == nil && len(tokens) > 0 {
 		p.inform("%s not restored: create replacements with \"cohort token create\"; \"cohort operator snapshot inspect -o json\" lists the old tokens",
 			plural(len(tokens), "token"))

@@ -161,7 +161,8 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 	for _, s := range found {
 		ids = append(ids, cmp.Or(oneLine(s.FullID), s.Student))
 	}
-	if c.Bool("yes") || !onTerminal(p.in) || !onTerminal(p.err.w) {
+	hasNewStudent := slices.ContainsFunc(found, func(s wire.FoundStudent) bool { return !s.Forgotten })
+	if c.Bool("yes") || !hasNewStudent || !onTerminal(p.in) || !onTerminal(p.err.w) {
 		if c.IsSet("file") {
 			p.inform("%s", summariseFound(found))
 		}
@@ -182,7 +183,7 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 	}
 	p.err.printf("%s", deadlineNotice(preview.Deadline))
 	if !p.confirm(c.Context, "Erase this data permanently?") {
-		return nil, &exitError{code: exitFailed, text: "nothing was erased"}
+		return nil, cmp.Or[error](c.Err(), &exitError{code: exitFailed, text: "nothing was erased"})
 	}
 	return ids, nil
 }

@@ -28,6 +28,7 @@ type ErasureCertificate struct {
 	Masked        []string `json:"masked"`    // salted hashes of the student's masked ids; see HashMasked
 	Requested     int64    `json:"requested_ms"`
 	Erased        int64    `json:"erased_ms"`
+	Signed        int64    `json:"signed_ms,omitempty"` // the time for which the versions and nodes are described
 	// Models lists the models with a version that was, or may have been, trained on the student's data.
 	Models []CleanedModel `json:"models"`
 	// Unsearched lists files that clients uploaded. It is unknown whether they contain the student's data.

@@ -83,6 +83,7 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 	if err := s.nameUncleanNodes(ctx, f, &c.ErasureRemains); err != nil {
 		return signed, err
 	}
+	c.Signed = s.Now().UnixMilli()
 	c.Statement = c.Describe()
 	return wire.SignErasure(c, s.Sign)
 }

@@ -22,7 +22,7 @@ func idsOf(student string) []string {
 // masked has the student's masked IDs under other keys, by key fingerprint.
 func NewRecord(salt []byte, student string, keys [][]byte, masked map[string]string, now int64) wire.ForgottenStudent {
 	f := wire.ForgottenStudent{Salt: salt, ID: wire.HashStudent(salt, student), Masked: []string{}, Requested: now}
-	eachMaskedID(student, keys, masked, func(mask, id string) { f.Masked = append(f.Masked, wire.HashMasked(salt, mask, id)) })
+	eachMaskedID(student, keys, masked, func(mask, id string) { f.Masked = appendNew(f.Masked, wire.HashMasked(salt, mask, id)) })
 	return f
 }
 
