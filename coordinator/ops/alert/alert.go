@@ -255,6 +255,7 @@ type View interface {
 	JobsNamed(w *state.Watch, name string, limit int) []*wire.Job
 	OpenJobs() []*wire.Job
 	IsRegularRun(j *wire.Job) bool
+	Schedule(w *state.Watch, name string) (*wire.Schedule, bool)
 	Schedules(w *state.Watch) []*wire.Schedule
 	Stages(w *state.Watch, job string) []*wire.Stage
 	Waiting(job string) []*wire.Stage

@@ -188,6 +188,7 @@ func TestJobFailed_IgnoresStoppedRetriedAndUnimprovedJobs(t *testing.T) {
 func TestJobFailed_OutlastsSuccessfulBackfill(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	w.putSchedule("a")
 	w.node("w1")
 	regular := wire.Stage{Name: "validate", Kind: stagekind.Noop, Line: "a"}
 	backfill := wire.Stage{Name: "validate", Kind: stagekind.Noop} // a backfill is in no series
@@ -204,6 +205,7 @@ func TestJobFailed_OutlastsSuccessfulBackfill(t *testing.T) {
 func TestJobFailed_EndsOnlyWithRegularRun(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	w.putSchedule("a")
 	w.node("w1")
 	w.run(wire.Job{ID: "a-1", Name: "a", Schedule: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
 	w.run(wire.Job{ID: "a-2", Name: "a", Role: wire.Experiment}, stagekind.Noop, wire.CauseFatal, "broken")
@@ -218,6 +220,7 @@ func TestJobFailed_EndsOnlyWithRegularRun(t *testing.T) {
 func TestJobFailed_ExpiresOnlyForUnscheduledJobs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	w.putSchedule("weekly")
 	w.node("w1")
 	w.run(wire.Job{ID: "once", Name: "once"}, stagekind.Noop, wire.CauseFatal, "broken")
 	w.run(wire.Job{ID: "weekly-1", Name: "weekly", Schedule: "weekly"}, stagekind.Noop, wire.CauseFatal, "broken")
@@ -271,6 +274,7 @@ func TestRule_FiresOnlyAfterConditionPersists(t *testing.T) {
 func TestIncidents_OpenForWaitingStagesLateRunsAndLeaderChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	w.putSchedule("big")
 	w.node("w1")
 	w.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "big", Schedule: "big"}, Stages: []wire.Stage{
 		{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1, Resources: wire.Resources{Cores: 1000}},

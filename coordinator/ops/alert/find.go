@@ -30,7 +30,7 @@ func findProblems(in Input) map[string][]problem {
 	add := func(when string, f problem) { problems[when] = append(problems[when], f) }
 	findFailedJobs(in, add)
 	for _, j := range in.View.OpenJobs() {
-		if j.Role != wire.Benchmark {
+		if j.Role != wire.Benchmark && !hasOutlivedSchedule(in.View, j) {
 			checkOpenJob(in, j, add)
 		}
 	}
@@ -63,18 +63,27 @@ func findProblems(in Input) map[string][]problem {
 
 // findFailedJobs adds a problem for each job that has failed since the last successful job with the same name. Stopped
 // jobs, benchmarks, jobs that are being retried, and unscheduled jobs that failed more than failureAge ago are ignored. Only a
-// regular run makes up for a failed regular run.
+// regular run makes up for a failed regular run. For a failed data gate, that run need only pass validation. The runs of deleted
+// schedules are ignored too.
 func findFailedJobs(in Input, add func(string, problem)) {
 	succeeded := map[string]bool{}
 	succeededRegularly := map[string]bool{}
+	validated := map[string]bool{}
 	for _, j := range recentJobs(in.View) {
+		if succeededRegularly[j.Name] || j.Role == wire.Benchmark {
+			continue
+		}
+		if j.Status != wire.Done && !validated[j.Name] {
+			validated[j.Name] = in.View.IsRegularRun(j) && hasPassedValidation(in.View, j)
+		}
 		switch {
-		case succeededRegularly[j.Name], j.Role == wire.Benchmark:
 		case j.Status == wire.Done:
 			succeeded[j.Name] = true
 			succeededRegularly[j.Name] = in.View.IsRegularRun(j)
 		case succeeded[j.Name] && !in.View.IsRegularRun(j):
-		case j.Status == wire.Failed && (j.Schedule != "" || in.Now-j.Ended < failureAge):
+		case j.Status != wire.Failed, j.Schedule == "" && in.Now-j.Ended >= failureAge:
+		case validated[j.Name] && hasFailedDataGate(in.View, j):
+		case !hasOutlivedSchedule(in.View, j):
 			addFailedJob(in, j, add)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -19,7 +18,10 @@ func findStaleHistories(in Input, known map[string][]problem, add func(string, p
 			continue
 		}
 		waiting := in.View.WaitingData(d.Model)
-		if len(waiting.Runs) < minWaitingRuns || explainsMissingData(in.View, known, waiting.Runs[0]) {
+		if len(waiting.Runs) < minWaitingRuns || hasOutlivedSchedule(in.View, waiting.Runs[0]) {
+			continue
+		}
+		if explainsMissingData(in.View, known, waiting.Runs[0]) {
 			continue
 		}
 		add(jobfile.WhenHistoriesStale, problem{
@@ -33,8 +35,7 @@ func findStaleHistories(in Input, known map[string][]problem, add func(string, p
 // explainsMissingData reports whether a known problem says why a run has no validated data. A later failure, such as a gate of
 // the model, does not hold data back.
 func explainsMissingData(v View, known map[string][]problem, run *wire.Job) bool {
-	isValidated := func(s *wire.Stage) bool { return s.Kind == stagekind.Validate && s.Status == wire.Done }
-	if slices.ContainsFunc(v.Stages(nil, run.ID), isValidated) {
+	if hasPassedValidation(v, run) {
 		return false
 	}
 	failures := slices.Concat(known[jobfile.WhenJobFailed], known[jobfile.WhenDataGate], known[jobfile.WhenDrift])

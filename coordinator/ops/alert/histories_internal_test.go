@@ -15,14 +15,18 @@ type waitingView struct {
 	View
 	runs       int
 	validation wire.Status
+	deleted    string // the runs' schedule, which no longer exists
 }
+
+func (waitingView) Schedule(*state.Watch, string) (*wire.Schedule, bool) { return nil, false }
 
 func (waitingView) Deployments(*state.Watch) []*wire.Deployment {
 	return []*wire.Deployment{{Model: "algebra", Routes: []wire.Route{{Version: 1}}}}
 }
 
 func (v waitingView) WaitingData(string) state.WaitingData {
-	return state.WaitingData{Reason: "a reason", Runs: slices.Repeat([]*wire.Job{{ID: "weekly-2", Name: "weekly"}}, v.runs)}
+	run := &wire.Job{ID: "weekly-2", Name: "weekly", Schedule: v.deleted}
+	return state.WaitingData{Reason: "a reason", Runs: slices.Repeat([]*wire.Job{run}, v.runs)}
 }
 
 func (v waitingView) Stages(*state.Watch, string) []*wire.Stage {
@@ -35,6 +39,7 @@ func TestHistoriesStale_FiresUnlessAnotherAlertSaysWhy(t *testing.T) {
 		runs       int
 		validation wire.Status
 		known      string
+		deleted    string
 		want       bool
 	}{
 		"one run":           {runs: 1, validation: wire.Done},
@@ -45,9 +50,10 @@ func TestHistoriesStale_FiresUnlessAnotherAlertSaysWhy(t *testing.T) {
 		"failed data gate":  {runs: 2, validation: wire.Failed, known: jobfile.WhenDataGate},
 		"drift":             {runs: 2, validation: wire.Failed, known: jobfile.WhenDrift},
 		"overlapping runs":  {runs: 2, validation: wire.Stopped, known: jobfile.WhenSkipped},
+		"deleted schedule":  {runs: 2, validation: wire.Failed, deleted: "weekly"},
 		"mask key":          {runs: 2, validation: wire.Done, known: jobfile.WhenMaskKey},
 	} {
-		in := Input{View: waitingView{runs: c.runs, validation: c.validation}}
+		in := Input{View: waitingView{runs: c.runs, validation: c.validation, deleted: c.deleted}}
 		got := false
 		findStaleHistories(in, map[string][]problem{c.known: {{labels: labels}}}, func(string, problem) { got = true })
 		if got != c.want {

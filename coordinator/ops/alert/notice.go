@@ -29,6 +29,7 @@ type Notice struct {
 	At         int64 // Unix milliseconds; stored in Alert.Notified once the notice is delivered
 	After      int64 // when the receiver was last notified of the incident; 0 if never
 	Held       bool  // the notice is silenced: it is recorded as delivered, but not sent
+	Local      bool  // the incident is not in the replicated state, so it cannot be acknowledged
 }
 
 // Destination returns the key of a receiver's recipient in Alert.Notified and Alert.Refused. An empty recipient stands for
@@ -68,13 +69,17 @@ type DueInput struct {
 func Due(m DueInput) []Notice {
 	var due []Notice
 	for _, a := range slices.Concat(m.Open, m.Ended, m.Events) {
-		rule, ok := ruleNamed(m.Rules, a.Rule)
+		rule, hasRule := ruleNamed(m.Rules, a.Rule)
 		silent := slices.ContainsFunc(m.Silences, func(s *wire.Silence) bool { return s.Holds(a, m.Now) })
 		for _, r := range m.Receivers {
-			if ok && len(rule.To) > 0 && !slices.Contains(rule.To, r) {
+			if len(rule.To) > 0 && !slices.Contains(rule.To, r) {
 				continue
 			}
-			due = append(due, m.dueAtReceiver(a, rule, r, silent)...)
+			for _, n := range m.dueAtReceiver(a, rule, r, silent) {
+				if hasRule || n.After > 0 { // after a rule was renamed or removed, only past deliveries show who its receivers were
+					due = append(due, n)
+				}
+			}
 		}
 	}
 	return due

@@ -32,7 +32,7 @@ func (w *world) fire(state wire.FiringState) {
 func (w *world) trigger() {
 	w.t.Helper()
 	w.must(wire.CmdTriggerSchedule, wire.TriggerSchedule{
-		Schedule: "nightly", Job: wire.Job{ID: fmt.Sprint("nightly-", w.index)},
+		Schedule: "nightly", Job: wire.Job{ID: fmt.Sprint("nightly-", w.index), Name: "nightly", Schedule: "nightly"},
 		Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}},
 	})
 	w.look()

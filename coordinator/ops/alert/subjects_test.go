@@ -31,6 +31,7 @@ func (w *world) expectNotices(what string, want int) {
 func TestAcknowledgement_CoversOnlyKnownJobs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	w.putSchedule("a")
 	w.node("w1")
 	w.run(wire.Job{ID: "a-1", Name: "a", Role: wire.Experiment}, stagekind.Noop, wire.CauseFatal, "broken")
 	w.look()

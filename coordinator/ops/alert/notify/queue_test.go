@@ -38,7 +38,7 @@ func newLeader(t *testing.T, r jobfile.AlertReceiver, incidents ...string) *lead
 	l := &leader{t: t, to: all[0], queue: notify.NewQueue(all[0]), now: 60_000, errors: map[string]string{}}
 	for k, id := range incidents {
 		l.alerts = append(l.alerts, &wire.Alert{
-			ID: id, Status: wire.AlertFiring, Since: int64(k + 1), Notified: map[string]int64{}, Refused: map[string]int64{},
+			ID: id, Rule: "r", Status: wire.AlertFiring, Since: int64(k + 1), Notified: map[string]int64{}, Refused: map[string]int64{},
 		})
 	}
 	return l
@@ -49,6 +49,7 @@ func (l *leader) advance(passed time.Duration) {
 	l.now += passed.Milliseconds()
 	l.queue.Sync(alert.Due(alert.DueInput{
 		Open: l.alerts, Receivers: []string{l.to.Name}, Recipients: map[string][]string{l.to.Name: l.to.Recipients}, Now: l.now,
+		Rules: []jobfile.AlertRule{{Name: "r"}},
 	}))
 	l.queue.Drain(l.t.Context(), passed)
 	for _, n := range l.queue.Settled() {
