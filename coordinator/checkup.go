@@ -20,7 +20,7 @@ func (n *Node) checkUp() wire.Checkup {
 	c := wire.Checkup{
 		Node: n.cfg.ID, Time: n.cfg.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
 		Founds: n.cfg.Bootstraps != nil && n.cfg.Bootstraps() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
-		LastShed: n.admission.LastShed(), Mask: new(n.maskFingerprint()),
+		LastShed: n.admission.LastShed(), Mask: new(n.maskFingerprint()), ReportsOutage: n.reportsOutage.Load(),
 	}
 	hash := n.consensus.StateHash()
 	c.StateIndex = hash.Index

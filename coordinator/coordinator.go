@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cohort/coordinator/api/routes"
@@ -169,6 +170,8 @@ type Node struct {
 	recentLogs   *debug.RecentLogs
 	loops        sync.WaitGroup // the node's goroutines
 	close        func() error
+
+	reportsOutage atomic.Bool // see wire.Checkup
 }
 
 // Start starts a node. If the Raft log is corrupt, Start blocks until the other coordinators can repair it. The node

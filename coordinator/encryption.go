@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"cohort/coordinator/membership"
+	"cohort/coordinator/ops/alert/watch"
 	"cohort/coordinator/ops/keys"
 )
 
@@ -14,7 +15,7 @@ func (n *Node) encryptOldFiles() error {
 	if n.cfg.DataDir == "" {
 		return nil
 	}
-	for _, name := range []string{keys.KeyFile, membership.PeersFile} {
+	for _, name := range []string{keys.KeyFile, membership.PeersFile, watch.OutageFile} {
 		if err := n.cfg.Keys.Keys().EncryptFile(filepath.Join(n.cfg.DataDir, name)); err != nil {
 			return err
 		}

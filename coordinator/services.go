@@ -84,6 +84,7 @@ func (n *Node) openServices() {
 			Live: questions.RecentDays, WrongKeys: questions.WrongKeys,
 			CheckUp:  n.checkUpAt,
 			Settings: n.runWithAlertSettings,
+			Outages:  n.outageConfig(),
 		}).Named("alerts"),
 	}
 	n.openOptionalServices()

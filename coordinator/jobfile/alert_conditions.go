@@ -6,7 +6,7 @@ const (
 	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. A backfill or
 	// an experiment does not make up for a failed regular run. For a job without a
 	// schedule, the alert lasts at most 24 hours. It does not fire if the data failed a gate, or if the model only
-	// failed to improve on the production model.
+	// failed to improve on the production model. Deleting a schedule ends all alerts about its runs.
 	//
 	// Read `cohort job logs JOB`, fix the cause, and run `cohort job retry JOB`.
 	WhenJobFailed = "job-failed"
@@ -35,11 +35,13 @@ const (
 	//
 	// Read the reasons in `cohort schedule show NAME`, fix the cause, and run `cohort schedule trigger NAME`.
 	WhenSkipped = "schedule-skipped"
-	// WhenDataGate fires when a pipeline's data fails a validation check other than a drift check.
+	// WhenDataGate fires when a pipeline's data fails a validation check other than a drift check. It ends when a newer
+	// regular run passes validation.
 	//
 	// Read `cohort job report JOB`. Fix the data source, or change the thresholds in the job's `validate` section.
 	WhenDataGate = "data-gate"
-	// WhenDrift fires when validation detects data drift, which suggests a broken export.
+	// WhenDrift fires when validation detects data drift, which suggests a broken export. It ends when a newer regular run
+	// of the pipeline passes validation.
 	// It also fires for a week after a day on which a deployed model has predicted the recorded attempts badly. See
 	// `cohort docs monitoring`.
 	//
@@ -79,6 +81,12 @@ const (
 	//
 	// Check the coordinator's machine and log. Restart the coordinator or replace it. See `cohort docs operations`.
 	WhenCoordinatorLost = "coordinator-lost"
+	// WhenQuorumLost fires when a coordinator has had no leader for at least 30 seconds. That coordinator notifies the receivers
+	// itself, so the alert is not listed and cannot be acknowledged. If no rule watches this condition, the rules of
+	// `coordinator-lost` apply.
+	//
+	// Run `cohort doctor`. Start the other coordinators, or repair the network. See `cohort docs high-availability`.
+	WhenQuorumLost = "quorum-lost"
 	// WhenDiskFull fires when the disk of a node's `data_dir` has less than 1 GiB or 5 % of free space.
 	//
 	// Run `cohort doctor`. Free some space, or give the node a larger disk.
@@ -156,7 +164,7 @@ const (
 func AlertConditions() []string {
 	return []string{
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
-		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
+		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenQuorumLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
 		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey, WhenHistoriesStale,
 	}
@@ -186,6 +194,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenBackupLate, When: WhenBackupLate, For: "2h", Again: "24h"},
 		{Name: WhenBlobLost, When: WhenBlobLost, Again: "4h"},
 		{Name: WhenCoordinatorLost, When: WhenCoordinatorLost, For: "1m", Again: "4h"},
+		{Name: WhenQuorumLost, When: WhenQuorumLost, For: "30s", Again: "4h"},
 		{Name: WhenDiskFull, When: WhenDiskFull, For: "1m", Again: "4h"},
 		{Name: WhenCertificateEnds, When: WhenCertificateEnds, Again: "24h"},
 		{Name: WhenServicePanic, When: WhenServicePanic, Again: "24h"},

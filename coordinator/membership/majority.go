@@ -49,11 +49,15 @@ func (n *Node) countCoordinators(ctx context.Context) *Majority {
 	}
 	others := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == n.ID })
 	replies := n.queryStatus(ctx, others)
-	m := &Majority{Up: len(ids) - len(others) + len(replies), Voters: len(ids)}
+	m := &Majority{Up: len(ids) - len(others) + len(replies), Voters: len(ids), Excluded: len(others) == len(ids)}
 	if n.DiskFull() && len(others) < len(ids) {
 		m.Full = append(m.Full, n.ID)
 	}
 	for id, s := range replies {
+		m.Others = append(m.Others, id)
+		if s.Leader != "" && len(s.Peers) > 1 { // a coordinator that has lost its data may lead a cluster of its own
+			m.Excluded = true
+		}
 		if s.DiskFull {
 			m.Full = append(m.Full, id)
 		}
@@ -91,6 +95,9 @@ type Majority struct {
 	Up     int      // number of responding voters, including this coordinator
 	Voters int      // 0 if this coordinator belongs to no cluster yet
 	Full   []string // IDs of the voters whose disk is full, which cannot take part in an election
+	Others []string // IDs of the other responding voters
+	// Excluded means that the cluster may work without this coordinator: it is not a voter, or another voter has a leader.
+	Excluded bool
 }
 
 // Reason explains why there is no leader.

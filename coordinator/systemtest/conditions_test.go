@@ -159,6 +159,11 @@ var conditions = map[string]func(s *troubled) (end func()){
 		s.stopCoordinator(lost, false)
 		return func() { s.startCoordinator(lost) }
 	},
+	jobfile.WhenQuorumLost: func(s *troubled) func() {
+		s.stopCoordinator("c1", false)
+		s.stopCoordinator("c2", false)
+		return func() { s.startCoordinator("c1") }
+	},
 	jobfile.WhenDiskFull: func(s *troubled) func() {
 		var free atomic.Int64
 		free.Store(1 << 29)

@@ -28,6 +28,8 @@ type Checkup struct {
 	Panics map[string]int64 `json:"panics,omitempty"`
 	// LastShed is when the coordinator last rejected a request because of overload, in Unix milliseconds; 0 if never.
 	LastShed int64 `json:"last_shed_ms,omitempty"`
+	// ReportsOutage is true if the coordinator has notified an alert receiver of a lost quorum that still lasts.
+	ReportsOutage bool `json:"reports_outage,omitempty"`
 	// DiskFault describes a write that has stalled or failed recently.
 	DiskFault string `json:"disk_fault,omitempty"`
 	// LastCorruptSnapshot is the last time at which the coordinator's Raft snapshot was known to be corrupt, in Unix

@@ -98,7 +98,7 @@ func noticeLines(n alert.Notice) []string {
 	lines := []string{a.Text, "", "since " + formatTime(a.Since)}
 	if n.Kind == alert.Resolved {
 		lines = append(lines, "resolved at "+formatTime(a.Ended))
-	} else {
+	} else if !n.Local {
 		lines = append(lines, fmt.Sprintf("Acknowledge this alert with \"cohort alert ack %s\"", a.ID))
 	}
 	return lines

@@ -43,14 +43,12 @@ func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
 
 // dueNotices returns the notices to be sent now. settled lists the deliveries and refusals that v may lack.
 func (w *watcher) dueNotices(v *state.View, settled []wire.DeliveredNotice, now int64) []alert.Notice {
-	in := alert.DueInput{
-		Open: v.OpenAlerts(nil), Ended: v.ResolvedAlerts(nil, maxResolved), Silences: v.Silences(nil), Rules: w.settings.Rules,
-		Recipients: map[string][]string{}, Told: map[string]map[string]int64{}, Now: now, Events: w.recentEvents(v, now),
-	}
-	for _, r := range w.settings.Receivers {
-		in.Receivers = append(in.Receivers, r.Name)
-		in.Recipients[r.Name] = r.Recipients
-	}
+	in := w.settings.dueInput(now)
+	in.Open = v.OpenAlerts(nil)
+	in.Ended = v.ResolvedAlerts(nil, maxResolved)
+	in.Events = w.recentEvents(v, now)
+	in.Silences = v.Silences(nil)
+	in.Told = map[string]map[string]int64{}
 	for _, n := range settled {
 		if in.Told[n.Receiver] == nil {
 			in.Told[n.Receiver] = map[string]int64{}
@@ -59,6 +57,16 @@ func (w *watcher) dueNotices(v *state.View, settled []wire.DeliveredNotice, now 
 	}
 	paused := pausedReceivers(v.ReceiverErrors(nil), now)
 	return slices.DeleteFunc(alert.Due(in), func(n alert.Notice) bool { return paused[n.Receiver] && !n.Held })
+}
+
+// dueInput returns an input with the rules and the receivers.
+func (s Settings) dueInput(now int64) alert.DueInput {
+	in := alert.DueInput{Rules: s.Rules, Recipients: map[string][]string{}, Now: now}
+	for _, r := range s.Receivers {
+		in.Receivers = append(in.Receivers, r.Name)
+		in.Recipients[r.Name] = r.Recipients
+	}
+	return in
 }
 
 // eventInterval is how often the leader looks for events, which reads every model's history.

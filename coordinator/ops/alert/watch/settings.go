@@ -34,6 +34,7 @@ func checkSettings(text string, level int) error {
 	written, _ := jobfile.ParseAlerts("alerts", []byte(text)) // valid, and without the default rules
 	levels := map[string]int{
 		jobfile.WhenFileCorrupt:     featurelevel.FileAlerts,
+		jobfile.WhenQuorumLost:      featurelevel.RenamedPipelines,
 		jobfile.WhenWorkerSuspended: featurelevel.WorkerHealth,
 		jobfile.WhenErasureOverdue:  featurelevel.SafeRetraining,
 		jobfile.WhenSkipped:         featurelevel.SkipAlerts,

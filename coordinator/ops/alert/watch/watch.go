@@ -1,5 +1,5 @@
 // Package watch runs the alerting loop on the leader: it evaluates the alert rules and notifies the
-// receivers.
+// receivers. While there is no leader, the surviving coordinators report that themselves.
 package watch
 
 import (
@@ -42,6 +42,8 @@ type Config struct {
 	// cancelled when ctx ends or the settings change.
 	Settings func(ctx context.Context, f func(ctx context.Context, settings Settings))
 
+	Outages OutageConfig
+
 	shared *shared // set by New
 }
 
@@ -50,7 +52,7 @@ func New(c Config) service.Service {
 	c.shared = &shared{}
 	c.shared.file.Store(&Settings{})
 	return service.Service{
-		Run: []func(context.Context){func(ctx context.Context) {
+		Run: []func(context.Context){c.watchOutages, func(ctx context.Context) {
 			c.Settings(ctx, func(ctx context.Context, settings Settings) {
 				c.shared.file.Store(&settings)
 				for ctx.Err() == nil {
