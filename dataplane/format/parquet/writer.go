@@ -110,7 +110,8 @@ func NewWriter(w io.Writer, fields []Field) (*Writer, error) {
 		nodes = append(nodes, node)
 		writer.Columns = append(writer.Columns, Buffer{field: f, hasDictionary: !f.Distinct && (f.Type == Text || f.Type == Int64)})
 	}
-	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Repeated, nodes, -1)
+	// Some readers would count a repeated root as a level, and then expect repetition levels in the pages.
+	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Required, nodes, -1)
 	if err != nil {
 		return nil, fmt.Errorf("write Parquet: %w", err)
 	}

@@ -107,3 +107,22 @@ func TestWriter_IsReadByTheArrowLibrary(t *testing.T) {
 		}
 	}
 }
+
+func TestWriter_MarksTheRootAsRequired(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	w, err := parquet.NewWriter(&out, []parquet.Field{{Name: "skill", Type: parquet.Text}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	r, err := file.NewParquetReader(bytes.NewReader(out.Bytes()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := r.MetaData().Schema.Root().RepetitionType(); got != arrowparquet.Repetitions.Required {
+		t.Errorf("repetition = %v, want required", got)
+	}
+}
