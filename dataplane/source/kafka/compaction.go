@@ -25,7 +25,7 @@ func (k *Source) WarnOfPause(ctx context.Context, pause time.Duration) (warnings
 		warnings = append(warnings, fmt.Sprintf("Kafka topic %s is compacted and keeps tombstones for %s (delete.retention.ms), but it was last read %s "+
 			"before this run. Answers that were deleted in between may still be in the dataset. To remove them, run the job once with fresh: true. "+
 			"To avoid this, run the job more often, or raise delete.retention.ms",
-			topic, time.Duration(retention)*time.Millisecond, pause.Round(time.Second)))
+			topic, formatPeriod(time.Duration(retention)*time.Millisecond), formatPeriod(pause.Round(time.Second))))
 	}
 	return warnings
 }

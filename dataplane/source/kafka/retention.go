@@ -24,7 +24,7 @@ func (k *Source) WarnOfRetention(ctx context.Context, interval time.Duration) (w
 		}
 		warnings = append(warnings, fmt.Sprintf("Kafka topic %s keeps records for %s, and the schedule's runs are up to %s apart, so one "+
 			"missed run can lose records. Raise the topic's retention.ms to at least %d, or run the job more often",
-			topic, time.Duration(retention)*time.Millisecond, interval, needed))
+			topic, formatPeriod(time.Duration(retention)*time.Millisecond), formatPeriod(interval), needed))
 	}
 	return warnings
 }
