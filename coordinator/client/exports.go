@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"io"
-	"net/http"
 	"net/url"
 
 	"cohort/coordinator/wire"
@@ -32,9 +31,9 @@ func (c *Client) ExportFeatures(ctx context.Context, set, table, format string) 
 }
 
 func (c *Client) downloadTable(ctx context.Context, path string) (Table, error) {
-	r, err := c.send(ctx, call{method: http.MethodGet, path: path}) //nolint:bodyclose // the caller closes the body
+	body, header, err := c.openDownload(ctx, path)
 	if err != nil {
 		return Table{}, err
 	}
-	return Table{ReadCloser: r.Body, Dataset: r.Header.Get(wire.HeaderDataset)}, nil
+	return Table{ReadCloser: body, Dataset: header.Get(wire.HeaderDataset)}, nil
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"io"
-	"net/http"
 	"net/url"
 )
 
@@ -11,9 +10,6 @@ import (
 // erasure certificates. The caller closes the reader.
 func (c *Client) Scores(ctx context.Context, job, format string) (io.ReadCloser, error) {
 	path := "/v1/jobs/" + escapePath(job) + "/scores?format=" + url.QueryEscape(format)
-	r, err := c.send(ctx, call{method: http.MethodGet, path: path}) //nolint:bodyclose // the caller closes the body
-	if err != nil {
-		return nil, err
-	}
-	return r.Body, nil
+	body, _, err := c.openDownload(ctx, path)
+	return body, err
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import http.client
 import json
 import socket
@@ -29,8 +30,10 @@ class Coordinator:
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
                 seen.append((self.command, self.path, dict(self.headers), body))
                 status, reply = left.pop(0) if len(left) > 1 else left[0]
-                text = json.dumps(reply).encode()
+                text = reply if isinstance(reply, bytes) else json.dumps(reply).encode()
                 self.send_response(status)
+                if isinstance(reply, bytes):
+                    self.send_header("Content-Encoding", "gzip")
                 self.send_header("Content-Length", str(len(text)))
                 self.send_header("Cohort-Index", "7")
                 if status == 429:
@@ -57,6 +60,21 @@ class TransportTest(unittest.TestCase):
         t = Transport(addr, token)
         self.addCleanup(t.close)
         return t
+
+    def test_a_truncated_download_is_retried(self) -> None:
+        whole = gzip.compress(b"student\nann\n")
+        server = Coordinator(self, (200, whole[:-1]), (200, whole))
+        response = self.transport(server.addr).request("GET", "/v1/jobs/j/scores")
+        self.assertEqual(response.body, b"student\nann\n")
+        self.assertEqual([headers["Accept-Encoding"] for _, _, headers, _ in server.seen], ["gzip", "gzip"])
+
+    @mock.patch("cohort.transport.PATIENCE", 0.0)
+    def test_every_truncation_is_detected(self) -> None:
+        whole = gzip.compress(b"student\nann\n")
+        server = Coordinator(self, *((200, whole[:size]) for size in range(len(whole))))
+        for size in range(len(whole)):
+            with self.subTest(size=size), self.assertRaisesRegex(cohort.Unavailable, "incomplete"):
+                self.transport(server.addr).request("GET", "/v1/jobs/j/scores")
 
     def test_a_submission_lists_its_overrides(self) -> None:
         server = Coordinator(self, (200, {"id": "x"}))

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"net"
 	"net/http"
-	"strings"
 
 	"cohort/coordinator/service/route"
 )
@@ -18,7 +17,7 @@ const minCompressedBytes = 64 << 10
 func writeCompressed(w http.ResponseWriter, r *http.Request, index uint64, out any) error {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	ip := net.ParseIP(host)
-	if ip == nil || ip.IsLoopback() || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+	if ip == nil || ip.IsLoopback() || !acceptsGzip(r) {
 		return route.WriteJSON(w, index, out)
 	}
 	text, err := json.Marshal(out)

@@ -2,6 +2,7 @@ package routes
 
 import (
 	"cmp"
+	"io"
 	"net/http"
 	"strconv"
 	"strings"
@@ -125,10 +126,9 @@ func (a *api) sendTable(w http.ResponseWriter, r *http.Request, table export.Tab
 	}
 	w.Header().Set("Content-Type", predictionFormats[format])
 	w.Header().Set(wire.HeaderDataset, download.Dataset)
-	if err := export.Write(r.Context(), w, table, format, erased); err != nil {
-		a.Logger.Warn("sending a table was interrupted", "content", download.Content, "error", err)
-		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
-	}
+	a.streamDownload(w, r, download.Content, func(out io.Writer) error {
+		return export.Write(r.Context(), out, table, format, erased)
+	})
 	return nil
 }
 

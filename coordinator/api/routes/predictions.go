@@ -47,10 +47,9 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 	}
 	w.Header().Set("Content-Type", mediaType)
 	erased := erasedStudentFilter(a.State.Read()) // read after the download was recorded, as in recordDownload
-	if err := writePredictions(w, all, erased, format, r.URL.Query().Get("ids") == "true"); err != nil {
-		a.Logger.Warn("sending predictions was interrupted", "job", j.ID, "error", err)
-		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
-	}
+	a.streamDownload(w, r, "predictions of job "+j.ID, func(out io.Writer) error {
+		return writePredictions(out, all, erased, format, r.URL.Query().Get("ids") == "true")
+	})
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
@@ -62,10 +63,10 @@ func (a *api) getScores(w http.ResponseWriter, r *http.Request) error {
 	parts := scores.Parts{Blobs: a.Blobs, Hashes: hashes, Erased: erased}
 	format = cmp.Or(format, set.Format)
 	w.Header().Set("Content-Type", predictionFormats[format])
-	if _, err := parts.Export(r.Context(), w, format); err != nil {
-		a.Logger.Warn("sending scores was interrupted", "job", j.ID, "error", err)
-		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
-	}
+	a.streamDownload(w, r, "scores of job "+j.ID, func(out io.Writer) error {
+		_, err := parts.Export(r.Context(), out, format)
+		return err
+	})
 	return nil
 }
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import getpass
+import gzip
 import http.client
 import io
 import json
@@ -11,6 +12,7 @@ import secrets
 import ssl
 import threading
 import time
+import zlib
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from contextvars import ContextVar
@@ -100,7 +102,9 @@ class Transport:
         file = body if isinstance(body, io.IOBase) else io.BytesIO(b"" if body is None else encode(body))
         kind = "application/octet-stream" if file is body else "application/json"
         sent = {"Content-Type": kind, "Cohort-Actor": _user()}
-        if method != "GET":
+        if method == "GET":
+            sent["Accept-Encoding"] = "gzip"  # see _read_body
+        else:
             sent["Cohort-Request-Id"] = secrets.token_hex(12)  # makes retries of a write idempotent
         if self._token:
             sent["Authorization"] = "Bearer " + self._token
@@ -162,7 +166,7 @@ class Transport:
         try:
             connection.request(method, target, body if size else None, {**headers, "Content-Length": str(size)})
             reply = connection.getresponse()
-            text = reply.read()
+            text = _read_body(reply)
         except (ConnectionError, http.client.HTTPException):
             connection.close()
             if is_new:
@@ -200,6 +204,17 @@ class Transport:
                 return http.client.HTTPConnection(host, port, timeout=timeout), True
             self._trusted[address] = context
         return CoordinatorConnection(host, port, timeout=timeout, context=context), True
+
+
+def _read_body(reply: http.client.HTTPResponse) -> bytes:
+    """Return the decoded body. Behind a proxy that uses HTTP/1.0, only the gzip trailer shows that it is complete."""
+    body = reply.read()
+    if reply.headers.get("Content-Encoding") != "gzip":
+        return body
+    if body:  # gzip.decompress accepts empty input
+        with suppress(EOFError, gzip.BadGzipFile, zlib.error):
+            return gzip.decompress(body)
+    raise http.client.HTTPException("the download is incomplete or corrupt")
 
 
 def _error_in(reply: http.client.HTTPResponse, text: bytes) -> Error:

@@ -1,0 +1,47 @@
+package routes
+
+import (
+	"compress/gzip"
+	"io"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// streamDownload responds with the file that write produces. If write fails, it aborts the response. content names the file in the log.
+func (a *api) streamDownload(w http.ResponseWriter, r *http.Request, content string, write func(io.Writer) error) {
+	if err := writeFramed(w, r, write); err != nil {
+		a.Logger.Warn("a download was interrupted", "content", content, "error", err)
+		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
+	}
+}
+
+// writeFramed wraps a response in gzip if the client accepts it. A proxy that uses HTTP/1.0 cannot tell a lost connection from the
+// end of a response, but the client notices the missing gzip trailer. Only the trailer is needed, so nothing is compressed.
+func writeFramed(w http.ResponseWriter, r *http.Request, write func(io.Writer) error) error {
+	w.Header().Add("Vary", "Accept-Encoding")
+	if !acceptsGzip(r) {
+		return write(w)
+	}
+	w.Header().Set("Content-Encoding", "gzip")
+	framed, err := gzip.NewWriterLevel(w, gzip.NoCompression)
+	if err != nil {
+		return err
+	}
+	if err := write(framed); err != nil {
+		return err // without Close, which would mark the file as complete
+	}
+	return framed.Close()
+}
+
+// acceptsGzip reports whether the header Accept-Encoding lists gzip with a weight other than 0 (RFC 9110, section 12.5.3).
+func acceptsGzip(r *http.Request) bool {
+	for entry := range strings.SplitSeq(r.Header.Get("Accept-Encoding"), ",") {
+		if coding, params, _ := mime.ParseMediaType(entry); coding == "gzip" {
+			weight, err := strconv.ParseFloat(params["q"], 64)
+			return err != nil || weight > 0
+		}
+	}
+	return false
+}
