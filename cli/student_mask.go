@@ -3,12 +3,12 @@ package cli
 import (
 	"bufio"
 	"context"
-	"encoding/csv"
 	"fmt"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/dataplane/format/spreadsheet"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/storage/secret"
 	"cohort/dataplane/table"
@@ -30,7 +30,8 @@ IDs are normalized as in an import: whitespace, invisible characters and the Uni
 matter, and 12.0 is 12. An empty ID gives an empty result.
 
 The text output has one masked ID per input ID. The formats csv and json have the fields student
-(as given) and masked, once for each distinct ID. With --file, the default format is csv.`
+(as given) and masked, once for each distinct ID. With --file, the default format is csv.
+In csv, an ID that a spreadsheet would run as a formula gets a leading apostrophe.`
 	return c
 }
 
@@ -123,13 +124,11 @@ func (p *program) printMasked(all []maskedStudent) error {
 	case "json":
 		return p.printJSON(all)
 	case "csv":
-		// Use plain CSV. Package spreadsheet would escape IDs such as -x7, which then would not match the user's own
-		// table.
 		rows := [][]string{{"student", "masked"}}
 		for _, s := range all {
 			rows = append(rows, []string{s.Student, s.Masked})
 		}
-		return csv.NewWriter(p.out).WriteAll(rows)
+		return spreadsheet.WriteAll(p.out, rows)
 	}
 	out := bufio.NewWriter(p.out)
 	for _, s := range all {
