@@ -141,6 +141,8 @@ func (p *program) adviceFor(err error) string {
 	switch {
 	case !errors.As(err, &reply):
 		return ""
+	case client.NeedsLogin(reply) && len(p.clients) > 0: // a node has no such client, and does not log in
+		return "; log in with \"cohort login HOST:PORT\" or pass --token-file, and use the address without http://"
 	case reply.Code == wire.CodeNoLeader && strings.Contains(reply.Message, "no coordinator responds"):
 		if slices.ContainsFunc(p.clients, (*client.Client).HasConnected) {
 			return "; check the network, the coordinators' logs, and --addr or COHORT_ADDR"

@@ -149,7 +149,7 @@ func TestRoles_RestrictCommands(t *testing.T) {
 	})
 	stranger := []string{"XDG_CONFIG_HOME=" + t.TempDir()}
 	cohort(t, c.first, stranger, "login", "--token-file", "-", c.http[0]).expect(t, 6, "was revoked")
-	cohort(t, "", stranger, "job", "list", "--addr", "http://"+c.http[0]).expect(t, 1, "HTTP request to an HTTPS server")
+	cohort(t, "", stranger, "job", "list", "--addr", "http://"+c.http[0]).expect(t, 1, "accepts only TLS connections; log in")
 	cohort(t, "", append(stranger, "COHORT_TOKEN=guess"), "job", "list", "--addr", "https://"+c.http[0]).expect(t, 7, "certificate")
 
 	made := c.run("token", "create", "board", "--role", "viewer", "--ttl", "30d")

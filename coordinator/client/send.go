@@ -195,6 +195,9 @@ func statusError(k call, r *http.Response, text []byte) *wire.Error {
 	if code == wire.CodeNoLeader && strings.HasPrefix(r.Header.Get("Content-Type"), "text/html") {
 		text = nil // a proxy's error page only repeats the status
 	}
+	if isTLSRefusal(r) {
+		message = r.Request.URL.Host + " " + needsTLS
+	}
 	if message == "" {
 		message = strings.TrimSpace(fmt.Sprintf("%s %s: %s %s", k.method, k.path, http.StatusText(r.StatusCode), bytes.TrimSpace(text)))
 	}

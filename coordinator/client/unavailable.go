@@ -55,6 +55,9 @@ func (e *unknownOutcomeError) Error() string { return e.reply.Error() }
 
 // causeOf returns the underlying cause of a transport error, without the address.
 func causeOf(err error) string {
+	if hasUntrustedCA(err) {
+		return untrustedCA
+	}
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno.Error()
 	}
