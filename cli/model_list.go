@@ -73,7 +73,7 @@ func (p *program) listVersions(m wire.ModelView) error {
 	}
 	return printList(p, m.List, func(v wire.ModelVersion) string { return refOf(&v) },
 		head+" | MADE | ALIASES | NOTES", func(v wire.ModelVersion) []string {
-			row := []string{refOf(&v), describeStage(&v)}
+			row := []string{refOf(&v), describeListedStage(m.Model, &v)}
 			if trained {
 				row = append(row, versionAUC(&v), versionEngine(&v), valueOrDash(v.Job))
 			}
@@ -82,6 +82,14 @@ func (p *program) listVersions(m wire.ModelView) error {
 			}
 			return append(row, timeAgo(v.Created, now), valueOrDash(aliasesOf(m.Model, v.Version)), valueOrDash(oneLine(v.Notes)))
 		})
+}
+
+// describeListedStage is like describeStage, but also marks a version that was rolled back.
+func describeListedStage(m wire.Model, v *wire.ModelVersion) string {
+	if slices.ContainsFunc(m.Rollbacks, func(r wire.Rollback) bool { return r.Version == v.Version }) {
+		return describeStage(v) + ", rolled back"
+	}
+	return describeStage(v)
 }
 
 func versionAUC(v *wire.ModelVersion) string {
