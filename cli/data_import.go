@@ -65,6 +65,9 @@ func (p *program) dataImport(c *cli.Context) error {
 	if c.Bool("preview") {
 		return p.previewImport(c.Context, spec)
 	}
+	if spec.LacksMaskKey() {
+		p.inform("warning: --mask-key is not set: %s", jobfile.PublicMaskRisk)
+	}
 	api, err := p.client(c)
 	if err != nil {
 		return err

@@ -75,7 +75,7 @@ func (p *program) parseJob(ctx context.Context, f jobText) (jobfile.Spec, error)
 		p.inform("data.columns.item is not set and the log has no default item column: the model reads skills only")
 	}
 	if err == nil {
-		p.printWarnings(jobfile.Warnings(f.text, time.Now(), f.set...))
+		p.printWarnings(jobfile.SubmissionWarnings(f.text, time.Now(), f.set...))
 	}
 	return spec, err
 }

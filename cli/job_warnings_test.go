@@ -43,3 +43,23 @@ func TestJobInit_PrintsFilesWithoutWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestJobWarnings_NameThePublicMaskKey(t *testing.T) {
+	t.Parallel()
+	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
+	log := write(t, "log.csv", "user_id,problem_id,skill_id,correct,order_id\nann,q1,add,1,1\nann,q2,add,0,2\n")
+	text := "name: roster\nkind: features\ndata: {events: " + log + "}\n"
+	job := write(t, "job.yaml", text)
+	for _, args := range [][]string{
+		{"job", "validate", job},
+		{"job", "run", "--detach", job},
+		{"job", "status", "roster"},
+		{"apply", "--dry-run", write(t, "scheduled.yaml", text+"schedule: "+dailyAt(0)+"\n")},
+		{"data", "import", log},
+	} {
+		o := cohort(t, "", env, args...)
+		if got := strings.Count(o.out+o.err, jobfile.PublicMaskRisk); got != 1 {
+			t.Errorf("%v: got %d warnings in %+v, want 1", args, got, o)
+		}
+	}
+}

@@ -71,7 +71,8 @@ func (d *decoder) decodeAny(n *yaml.Node, v reflect.Value, path string) {
 	v.Set(reflect.ValueOf(x))
 }
 
-// checkTune checks the tune section. It also sets Int in the ranges of integer hyperparameters.
+// checkTune checks the tune section. It also sets Int in the ranges of integer hyperparameters, and the defaults of a search
+// of train.schedule.
 func (d *decoder) checkTune(s *Spec) {
 	t := &s.Tune
 	if !d.has("tune") {
@@ -93,8 +94,12 @@ func (d *decoder) checkTune(s *Spec) {
 		d.checkDomain(name, &domain, t.Sampler)
 		t.Space[name] = domain
 	}
+	searched := s.withScheduleSearchDefaults()
 	if len(d.faults) == before {
-		d.checkCombinations(s)
+		d.checkCombinations(&searched)
+	}
+	if t.Trials > 0 {
+		s.Train = searched.Train
 	}
 }
 

@@ -12,16 +12,22 @@ import (
 //
 // Unlike Spec.Warnings, it also finds a key that the file sets to its default value, and a missing model.kind.
 func Warnings(text []byte, now time.Time, set ...string) []string {
+	_, warnings := decodeWithWarnings(text, now, set)
+	return warnings
+}
+
+// decodeWithWarnings returns a file's job and its warnings. The job is nil if the text cannot be parsed.
+func decodeWithWarnings(text []byte, now time.Time, set []string) (*Spec, []string) {
 	d := newDecoder("", set)
 	root := d.parseDocument(text)
 	if root == nil {
-		return nil
+		return nil, nil
 	}
 	s := d.decodeSpec(root)
 	if d.isGenerated(s.Kind) {
-		return s.Warnings(now)
+		return &s, s.Warnings(now)
 	}
-	return slices.Concat(s.modelKindWarnings(), s.collectWarnings(d.has, now))
+	return &s, slices.Concat(s.modelKindWarnings(), s.scheduleSearchWarnings(d.has), s.collectWarnings(d.has, now))
 }
 
 // Warnings is like the function Warnings, but considers a key set only if its value differs from the default.

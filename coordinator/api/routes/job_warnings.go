@@ -36,7 +36,7 @@ func (c *jobWarnings) ofFile(j *wire.Job) []string {
 	if ok {
 		return all
 	}
-	all = jobfile.Warnings([]byte(j.Spec), time.UnixMilli(j.Submitted))
+	all = jobfile.SubmissionWarnings([]byte(j.Spec), time.UnixMilli(j.Submitted))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.byJob == nil || len(c.byJob) >= maxCachedWarnings {

@@ -2,17 +2,15 @@ package placement
 
 import (
 	"fmt"
-	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/dataplane/settings"
 )
 
 // chooseMask returns the mask section of a new job. A scoring job that names no key takes the key of the job that created
 // its model version, so that the scores can be joined to that job's data. v may be nil.
 func chooseMask(spec jobfile.Spec, v *state.View) (jobfile.MaskSpec, error) {
-	if v == nil || !inheritsMask(spec) {
+	if v == nil || !spec.InheritsMask() {
 		return spec.Mask, nil
 	}
 	if spec.Data.Events == erasedUpload {
@@ -32,15 +30,6 @@ func chooseMask(spec jobfile.Spec, v *state.View) (jobfile.MaskSpec, error) {
 		return spec.Mask, fmt.Errorf("the mask key of %s@%d is unknown, so set mask.key: %w", version.Model, version.Version, err)
 	}
 	return trained.Mask, nil
-}
-
-// inheritsMask reports whether a job takes its model's mask key. A dataset is already masked. An external source keeps its
-// key, because another key would discard the stored answers, which the source may no longer have.
-func inheritsMask(spec jobfile.Spec) bool {
-	if spec.Kind != "score" || spec.Mask.Key != "" || strings.HasPrefix(spec.Data.Events, "dataset:") {
-		return false
-	}
-	return spec.Source.Kind == "" || spec.Source.Kind == settings.Attempts
 }
 
 // findCleanedMask returns the mask section of the newest run that read the job's erased upload. The cleaned dataset that

@@ -1,0 +1,35 @@
+package jobfile
+
+import (
+	"time"
+
+	"cohort/dataplane/settings"
+)
+
+// PublicMaskRisk describes the consequence of a missing mask key.
+const PublicMaskRisk = "student IDs are masked with a public key, so anyone can match them to known IDs"
+
+// InheritsMask reports whether a job takes its model's mask key. A dataset is already masked. An external source keeps its
+// key, because another key would discard the stored answers, which the source may no longer have.
+func (s Spec) InheritsMask() bool {
+	if s.Kind != "score" || s.Mask.Key != "" || s.readsDataset() {
+		return false
+	}
+	return s.Source.Kind == "" || s.Source.Kind == settings.Attempts
+}
+
+// LacksMaskKey reports whether a job masks student IDs, but neither sets nor inherits a key.
+func (s Spec) LacksMaskKey() bool {
+	masksStudents := s.Kind != "graph" && !s.readsDataset()
+	return masksStudents && s.Mask.Key == "" && !s.InheritsMask()
+}
+
+// SubmissionWarnings is like Warnings, but also warns of the public mask key. That warning does not apply to templates and previews,
+// which store no student IDs.
+func SubmissionWarnings(text []byte, now time.Time, set ...string) []string {
+	spec, warnings := decodeWithWarnings(text, now, set)
+	if spec != nil && spec.LacksMaskKey() {
+		return append(warnings, "mask.key is not set: "+PublicMaskRisk+". Set it for real data (cohort docs security)")
+	}
+	return warnings
+}
