@@ -150,7 +150,7 @@ func TestRoles_RestrictCommands(t *testing.T) {
 	stranger := []string{"XDG_CONFIG_HOME=" + t.TempDir()}
 	cohort(t, c.first, stranger, "login", "--token-file", "-", c.http[0]).expect(t, 6, "was revoked")
 	cohort(t, "", stranger, "job", "list", "--addr", "http://"+c.http[0]).expect(t, 1, "accepts only TLS connections; log in")
-	cohort(t, "", append(stranger, "COHORT_TOKEN=guess"), "job", "list", "--addr", "https://"+c.http[0]).expect(t, 7, "certificate")
+	cohort(t, "", append(stranger, "COHORT_TOKEN=guess"), "job", "list", "--addr", "https://"+c.http[0]).expect(t, 7, "cohort login")
 
 	made := c.run("token", "create", "board", "--role", "viewer", "--ttl", "30d")
 	made.expect(t, 0, "not be shown again")
