@@ -20,9 +20,11 @@ Only settings that differ are shown. Jobs are sorted by validation AUC, best fir
 jobs come last. Validation metrics are from the best epoch, whose weights become the model. Test
 metrics are measured on held-out answers. JSON output includes every epoch.
 
-The table shows the settings that each job used, including defaults. "auto" is a value that the
-job chooses while it runs, and "n/a" is a setting that does not apply to the job. CSV output has
-the values of the stored job files. JSON output has both: effective_settings and settings.
+The table starts with the results. It then shows the settings that any job changed or searched,
+with the value that each job used. It omits derived settings and settings that had no effect.
+"auto" is a value that the job chooses while it runs, and "n/a" is a setting that does not apply
+to the job. CSV output has all differing values of the stored job files. JSON output has both:
+effective_settings and settings.
 
 test_auc_diff is the difference in test AUC from the first job. diff_low and diff_high are the
 limits of its 95 % confidence interval. If the interval contains 0, the difference may be due to
@@ -80,7 +82,7 @@ func readDifferences(ctx context.Context, api *client.Client, runs []wire.Compar
 func (p *program) printComparison(c comparison) error {
 	setting := func(v any) string { return valueOrDash(exactSetting(v)) }
 	if c.Effective != nil { // coordinators of an earlier release send none
-		c.Settings = c.Effective
+		c.Settings = slices.DeleteFunc(slices.Clone(c.Effective), func(s wire.ComparedSetting) bool { return s.Incidental })
 		setting = roundedSetting
 	}
 	rows := c.table(setting, fourDigits, "-")
@@ -90,7 +92,9 @@ func (p *program) printComparison(c comparison) error {
 		if k > 0 {
 			nickname = starredNickname(c.Runs[k-1].Nickname, c.Runs[k-1].Marks)
 		}
-		rows[k] = slices.Insert(row[:last], 1, nickname)
+		settings := row[jobColumns:][:len(c.Settings)]
+		results := row[jobColumns+len(settings) : last]
+		rows[k] = slices.Insert(slices.Concat(row[:jobColumns], results, settings), 1, nickname)
 	}
 	if len(rows[0]) > len(rows) { // with few jobs and many columns, transpose the table
 		rows = transposeRows(rows)
@@ -116,6 +120,9 @@ func (c comparison) differenceOf(k int) wire.TestDifference {
 	}
 	return c.Differences[k-1]
 }
+
+// jobColumns is the number of leading table columns, which hold a job's ID and status.
+const jobColumns = 2
 
 // markColumns is the number of trailing table columns that hold a job's marks: nickname, star and note.
 const markColumns = 3

@@ -29,8 +29,12 @@ func TestJobMetrics_PrintsTableCSVOrJSON(t *testing.T) {
 				{ID: "demo-a1", Nickname: "calm-otter", Marks: wire.JobMarks{Starred: true, Note: "keep"}, Status: wire.Done, Best: &epochs[0], Last: &epochs[1], Test: &wire.Measures{AUC: 0.79, Accuracy: 0.7, LogLoss: 0.5}},
 				{ID: "demo-a2", Status: wire.Failed},
 			},
-			Settings:  []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.01}}},
-			Effective: []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.0123456}}},
+			Settings: []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.01}}},
+			Effective: []wire.ComparedSetting{
+				{Key: "model.inputs", Values: []any{[]string{"a"}, nil}},
+				{Key: "train.batch", Values: []any{16, 32}, Incidental: true},
+				{Key: "train.lr", Values: []any{0.003, 0.0123456}},
+			},
 		}},
 	})
 	for _, c := range []struct{ line, want string }{
@@ -47,8 +51,6 @@ demo-a1,tune.0,,0,1,0.61234,0.58,0.7125,0.69,0.003,1.925
 		{"job compare demo-a1 demo-a2", `job             demo-a1       demo-a2
 nickname        * calm-otter  -
 status          done          failed
-model.inputs    ["a"]         n/a
-train.lr        0.003         0.01235
 epochs          2             -
 best_epoch      1             -
 loss            0.6123        -
@@ -61,6 +63,8 @@ test_log_loss   0.5000        -
 test_auc_diff   -             -0.0200
 diff_low        -             -0.0300
 diff_high       -             -0.0100
+model.inputs    ["a"]         n/a
+train.lr        0.003         0.01235
 demo-a1: keep
 `},
 		{"job compare demo-a1 demo-a2 -o csv", `job,status,model.inputs,train.lr,epochs,best_epoch,loss,valid_loss,valid_auc,valid_accuracy,test_auc,test_accuracy,test_log_loss,test_auc_diff,diff_low,diff_high,nickname,starred,note

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/client"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
@@ -100,6 +101,7 @@ func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (
 }
 
 func (p *program) printModel(ctx context.Context, api *client.Client, s modelShowOutput) error {
+	s.Lineage.Train = p.usedTrainSettings(ctx, api, s)
 	err := p.printTable("KEY | VALUE", slices.Concat(versionRows(s.ModelVersion, s.Lineage), historyStatusRows(s.Histories), tagRows(s.Tags)))
 	if err == nil && s.Advice.Retrain != "" {
 		p.printf("\n%s\n", s.Advice.Retrain)
@@ -154,7 +156,6 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 		{"network", networkLine(m)},
 		{"training", fmt.Sprintf("%s, rate %s, batch %s, seed %d", m.Train.Optimizer, numberOrAuto(m.Train.LR), numberOrAuto(float64(m.Train.Batch)), m.Train.Seed)},
 		{"skills", fmt.Sprintf("%s, window %d", groupDigits(len(m.Skills)), m.Window)},
-		{"weights", v.Weights},
 		{"weights_sha256", v.WeightsHash},
 		{"manifest", v.Manifest},
 		{"signed by", valueOrDash(v.Key)},
@@ -186,6 +187,23 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 		rows = append(rows, []string{"forgotten", forgotten})
 	}
 	return rows
+}
+
+// usedTrainSettings returns a version's training settings. If the manifest leaves the learning rate or the batch size to the
+// training, the values come from the result of the version's job, unless that job was deleted.
+func (p *program) usedTrainSettings(ctx context.Context, api *client.Client, s modelShowOutput) jobfile.TrainSpec {
+	t := s.Lineage.Train
+	isComplete := t.LR != 0 && t.Batch != 0
+	if isComplete || t.Schedule != jobfile.Falling || s.Job == "" {
+		return t
+	}
+	j, err := api.JobStages(ctx, s.Job, "1")
+	p.warnIfUnreadable("the learning rate and the batch size", err)
+	if r, err := resultOf(j); err == nil && r.Weights == s.WeightsHash {
+		t.LR = cmp.Or(t.LR, r.LR)
+		t.Batch = cmp.Or(t.Batch, r.Batch)
+	}
+	return t
 }
 
 // numberOrAuto formats a setting whose value 0 leaves the choice to the training.
@@ -224,7 +242,7 @@ func networkLine(m wire.ModelManifest) string {
 
 // printSegments prints a version's gain over its baseline, and the metrics of both on subsets of the test answers.
 func (p *program) printSegments(e wire.Evaluation) error {
-	p.printf("\nAUC %+.2f %% (95 %%: %+.2f to %+.2f %%) against %s\n", 100*e.Gain, 100*e.GainLow, 100*e.GainHigh, baselineName(e))
+	p.printf("\nAUC %+.2f %%%s against %s\n", 100*e.Gain, e.GainIntervalText(), baselineName(e))
 	if len(e.Segments) == 0 {
 		return nil
 	}
@@ -245,9 +263,12 @@ func baselineHeader(e wire.Evaluation) string {
 	return strings.ToUpper(strings.TrimPrefix(baselineName(e), "the "))
 }
 
+// isAgainstSkillMean reports whether an evaluation's baseline is the per-skill mean.
+func isAgainstSkillMean(e wire.Evaluation) bool { return e.Baseline == 0 || e.Incomparable() }
+
 // baselineName returns the name of the baseline that the gates compared a version with.
 func baselineName(e wire.Evaluation) string {
-	if e.Baseline == 0 || e.Incomparable() {
+	if isAgainstSkillMean(e) {
 		return "the per-skill mean"
 	}
 	return fmt.Sprintf("version %d", e.Baseline)

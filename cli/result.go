@@ -20,6 +20,8 @@ type result struct {
 	Baselines map[string]wire.Measures
 	Weights   string
 	Rate      float64
+	LR        float64
+	Batch     int
 	Epochs    int
 	Best      int
 	Mastered  *wire.MasteryResult
@@ -46,6 +48,7 @@ func resultOf(j wire.JobView) (result, error) {
 	var r result
 	for key, into := range map[string]any{
 		"kind": &r.Kind, "valid": &r.Valid, "test": &r.Test, "test_by_skill": &r.BySkill, "baselines": &r.Baselines, "weights_sha256": &r.Weights,
+		"learning_rate": &r.LR, "batch": &r.Batch,
 		"answers_per_second": &r.Rate, "epochs": &r.Epochs, "best_epoch": &r.Best, "mastered": &r.Mastered,
 		"model": &r.Model, "version": &r.Version, "promoted": &r.Promoted, "why": &r.Why, "evaluation": &r.Found,
 		"cut": &r.Cut, "new_skill_answers": &r.NewSkills, "warnings": &r.Warnings, "changed_settings": &r.Changed,
@@ -84,7 +87,7 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 	if r.Test == nil { // otherwise the test result includes the warnings
 		p.printLeftOut(nil, r.Warnings)
 	}
-	if err := p.printSearch(j); err != nil {
+	if err := p.printSearch(ctx, api, j); err != nil {
 		return err
 	}
 	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "")
@@ -117,7 +120,7 @@ func (p *program) printRegisteredVersion(l modelOutcome, isEarlier bool) {
 func gainsOf(e *wire.Evaluation) string {
 	var gains []string
 	withInterval := func(against string) string {
-		return fmt.Sprintf("%+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, against, 100*e.GainLow, 100*e.GainHigh)
+		return fmt.Sprintf("%+.2f %% against %s", 100*e.Gain, against) + e.GainIntervalText()
 	}
 	if e.Logistic != nil && e.Logistic.AUC > 0 {
 		gains = append(gains, fmt.Sprintf("%+.2f %% against the logistic regression", 100*(e.Of.AUC/e.Logistic.AUC-1)))

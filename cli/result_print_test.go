@@ -61,7 +61,17 @@ func TestResult_IsTheSameInEveryCommand(t *testing.T) {
 	run("job", "run", gated, "-o", "json").expect(t, 0, warning)
 	expectSameResult(t, first, run("job", "report", "gated"))
 
-	expectRows(t, run("job", "compare", "plain", "gated"), "model.kind rekt dkt", "model.cell n/a lstm", "train.lr 0.02 0.001", "train.batch 16 64")
+	compared := run("job", "compare", "plain", "gated")
+	expectRows(t, compared, "model.kind rekt dkt", "model.embed n/a 8", "model.hidden 32 8")
+	if strings.Contains(compared.out, "train.") {
+		t.Errorf("got %s, want no training settings, because they follow from the model kind", compared.out)
+	}
+	inJSON := run("job", "compare", "plain", "gated", "-o", "json").out
+	for _, want := range []string{`"train.lr","values":[0.02,0.001]`, `"train.batch","values":[16,64]`} {
+		if !strings.Contains(inJSON, want) {
+			t.Errorf("got %s, want it to contain %s", inJSON, want)
+		}
+	}
 
 	run("job", "run", gated, "--set", "gates.accuracy=0", "--set", "train.seed=2", "--set", "register.promote=true").expect(t, 0, "")
 	rejected := run("job", "run", gated, "--set", "train.seed=3", "--set", "register.promote=true")
@@ -74,4 +84,21 @@ func TestModelShow_PrintsResultWithoutTheJob(t *testing.T) {
 	t.Parallel()
 	_, url := newShelf(t).start(t)
 	expectRows(t, cohort(t, "", nil, "model", "show", "rasch", "--addr", url), "DKT 0.", "the AUC has no confidence interval", "accuracy NO")
+}
+
+func TestResult_ShowsTheDerivedLearningRateAndNoConstantColumn(t *testing.T) {
+	t.Parallel()
+	url := startClusterOf(t, node.Config{Workers: 1}).URL()
+	events := simulated(t, simulate.Config{Students: 80, Skills: 2, Answers: 30, Seed: 5})
+	job := fmt.Sprintf("name: searched\nkind: pipeline\ndata: {events: %q}\nmodel: {kind: rekt}\nregister: {model: m}\n", events) +
+		"train: {epochs: 1, batch: 8}\ntune: {trials: 1, space: {train.lr: {low: 0.005, high: 0.05}}}\n"
+	ran := cohort(t, job, nil, "job", "run", "-", "--addr", url)
+	if want := ": train.lr=0.02\n"; !strings.Contains(ran.out, want) {
+		t.Errorf("got %+v, want the output to contain %q", ran, want)
+	}
+	shown := cohort(t, "", nil, "model", "show", "m@1", "--addr", url)
+	expectRows(t, shown, "training adam, rate 0.02, batch 8", "SKILL ANSWERS AUC\n")
+	if got := strings.Count(shown.out, "\nweights"); got != 1 {
+		t.Errorf("hashes of the weights = %d, want 1", got)
+	}
 }

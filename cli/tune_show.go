@@ -39,7 +39,7 @@ func (p *program) tuneShow(c *cli.Context) error {
 	p.printf("best is trial %d with a validation AUC of %.4f after %d epochs\n\n", s.Best.Number, s.Best.Value, s.Best.Epochs)
 	values := map[string]string{}
 	for name := range s.Importance {
-		values[name] = "automatic" // the first trial omits the settings that training derives from the data
+		values[name] = "automatic" // coordinators of an earlier release omit the settings that training derives from the data
 	}
 	for name, value := range s.Best.Params {
 		values[name] = plainValue(value)

@@ -10,6 +10,7 @@ type ignoredFinder struct {
 	spec, defaults Spec
 	written        func(path string) bool // reports whether the file has the key; nil if that is unknown
 	warnings       []string
+	paths          []string // of the keys and sections that warnIf has warned about
 }
 
 // ignoredKeys returns the warnings about keys that have no effect. written may be nil.
@@ -49,6 +50,7 @@ func (f *ignoredFinder) warnIf(ignored bool, why string, paths ...string) {
 	for _, path := range paths {
 		if ignored && f.isSet(path, valueAt(f.spec, path), valueAt(f.defaults, path)) {
 			f.warnings = append(f.warnings, path+" has no effect "+why)
+			f.paths = append(f.paths, path)
 		}
 	}
 }

@@ -192,7 +192,7 @@ type JobView struct {
 	Epoch    int                        `json:"epoch,omitempty"`
 	Epochs   int                        `json:"epochs,omitempty"`
 	Loss     float64                    `json:"loss,omitempty"`
-	ValidAUC float64                    `json:"valid_auc,omitempty"`
+	ValidAUC float64                    `json:"valid_auc,omitempty"` // of the latest epoch during training, and then of the best epoch
 	Rate     float64                    `json:"answers_per_second,omitempty"`
 	Progress []Progress                 `json:"progress"` // progress of the running tasks
 	Stages   []StageView                `json:"stages,omitempty"`

@@ -93,15 +93,16 @@ func firstAnswersGate(e Evaluation) []GateResult {
 	}
 	s := e.Segments[k]
 	r := GateResult{Name: "first_answers", Value: s.Candidate.AUC, Bound: chance, Pass: true}
-	r.Text = fmt.Sprintf("AUC is %.4f on questions that the student had not answered before (95 %%: %.4f to %.4f)", s.Candidate.AUC, s.AUCLow, s.AUCHigh)
+	r.Text = fmt.Sprintf("AUC is %.4f on questions that the student had not answered before", s.Candidate.AUC) + s.aucIntervalText()
 	m := s.SkillMean
 	if m != nil {
 		r.Bound = max(chance, m.AUC)
-		r.Text += fmt.Sprintf(", %+.2f %% against the per-skill mean (95 %%: %+.2f to %+.2f %%)", 100*m.Gain, 100*m.GainLow, 100*m.GainHigh)
+		r.Text += fmt.Sprintf(", %+.2f %% against the per-skill mean", 100*m.Gain) + gainIntervalText(s.Students, m.GainLow, m.GainHigh)
 	}
+	low, high := s.gateBounds()
 	switch {
 	case e.Of.AUC < weakAUC:
-	case s.AUCLow <= chance && s.AUCHigh <= weakAUC:
+	case low <= chance && high <= weakAUC:
 		r.Pass = false
 		r.Text += ": that is chance, and only questions that come again are predicted"
 	case m != nil && m.GainLow <= 0 && m.GainHigh <= smallGain:
@@ -124,7 +125,7 @@ func baselineOf(e Evaluation) string {
 
 func improvementGate(bound float64, e Evaluation) GateResult {
 	r := GateResult{Name: "improvement", Value: e.Gain, Bound: bound, Pass: e.Gain >= bound && e.GainLow > 0}
-	gain := fmt.Sprintf("AUC is %+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, baselineOf(e), 100*e.GainLow, 100*e.GainHigh)
+	gain := fmt.Sprintf("AUC is %+.2f %% against %s", 100*e.Gain, baselineOf(e)) + e.GainIntervalText()
 	switch {
 	case e.NewMasteryRule:
 		r.Pass = true
@@ -134,6 +135,8 @@ func improvementGate(bound float64, e Evaluation) GateResult {
 		r.Text = "the weights are those of " + baselineOf(e) + ", and only the rules for serving or for the next question have changed"
 	case r.Pass:
 		r.Text = fmt.Sprintf("%s, at least %+.4g %%", gain, 100*bound)
+	case e.Gain >= bound && hasFewStudents(e.Students):
+		r.Text = gain + ": it may be chance, because few students were tested"
 	case e.Gain >= bound:
 		r.Text = gain + ": it may be chance, the interval is not above 0"
 	default:

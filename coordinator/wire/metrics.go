@@ -71,6 +71,11 @@ func BestEpoch(epochs []EpochMetrics) *EpochMetrics {
 	return best
 }
 
+// ChosenByTraining maps each setting that training can choose to the field of the result that has the choice.
+func ChosenByTraining() map[string]string {
+	return map[string]string{"train.lr": "learning_rate", "train.batch": "batch"}
+}
+
 // Comparison compares jobs side by side.
 type Comparison struct {
 	Runs     []ComparedRun     `json:"runs"`
@@ -100,4 +105,7 @@ type ComparedRun struct {
 type ComparedSetting struct {
 	Key    string `json:"key"`    // the job file key, such as train.lr
 	Values []any  `json:"values"` // one value per run, in order; null if the run has no such setting
+	// Incidental marks an effective setting that differs only because it follows from other settings or from the data, or whose
+	// value had no effect. Tables omit such a setting.
+	Incidental bool `json:"incidental,omitempty"`
 }

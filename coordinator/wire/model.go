@@ -184,8 +184,16 @@ type Segment struct {
 	Baseline  Measures `json:"baseline,omitzero"`
 	Note      string   `json:"note,omitempty"` // why the segment has no metrics
 	// AUCLow and AUCHigh are the 95 % confidence interval of the candidate's AUC. Only the FirstAnswers segment has them.
+	// If Students is set, the interval covers the sampling of students, and is absent for fewer than 10 students. Otherwise it
+	// treats all answers as independent.
 	AUCLow  float64 `json:"auc_low,omitempty"`
 	AUCHigh float64 `json:"auc_high,omitempty"`
+	// Students is the number of students in the FirstAnswers segment. It is absent below feature level 26.
+	Students int `json:"students,omitempty"`
+	// GateLow and GateHigh are the bounds that the first_answers gate compares with its thresholds, if Students is set. They
+	// treat all answers as independent, so they are not a confidence interval.
+	GateLow  float64 `json:"gate_low,omitempty"`
+	GateHigh float64 `json:"gate_high,omitempty"`
 	// SkillMean compares the candidate with the per-skill mean. It is set only in the FirstAnswers segment, at feature
 	// level 11 and above.
 	SkillMean *MeanComparison `json:"skill_mean,omitempty"`
@@ -230,6 +238,9 @@ type Evaluation struct {
 	Spread   float64   `json:"spread,omitempty"` // standard deviation of the folds' AUC divided by their mean
 	Quality  string    `json:"quality"`          // result of the data checks: passed, or the reason for failure
 	Report   string    `json:"report"`           // hash of the blob with the EvaluationReport as JSON
+	// Students is the number of students on whom Gain was measured. With fewer than 10, GainLow and GainHigh are unreliable.
+	// It is absent below feature level 26.
+	Students int `json:"students,omitempty"`
 	// NewMasteryRule is true if the candidate has the same weights as the baseline, and differs only in the rule for
 	// reporting a skill as mastered.
 	NewMasteryRule bool `json:"new_mastery_rule,omitempty"`

@@ -55,7 +55,7 @@ func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
 		r.Pass = true
 		r.Text = fmt.Sprintf("AUC %.4f is below the %.4f of %s, but the difference may be chance", e.Of.AUC, e.Against.AUC, baselineOf(e))
 		if e.GainLow < e.GainHigh { // too few test students give no interval
-			r.Text += fmt.Sprintf(" (95 %%: %+.2f to %+.2f %%)", 100*e.GainLow, 100*e.GainHigh)
+			r.Text += e.GainIntervalText()
 		}
 	}
 	if !r.Pass {

@@ -35,7 +35,7 @@ func starterGate(e Evaluation) GateResult {
 	r.Text = fmt.Sprintf("AUC %.4f %s the starter's %.4f", r.Value, relation, r.Bound)
 	if r.Pass && e.needsEvidence() && e.GainLow <= 0 {
 		r.Pass = false
-		r.Text += fmt.Sprintf(", but the gain may be chance (95 %%: %+.2f to %+.2f %%)", 100*e.GainLow, 100*e.GainHigh)
+		r.Text += ", but the gain may be chance" + e.GainIntervalText()
 	}
 	return r
 }

@@ -21,7 +21,8 @@ type StudyView struct {
 }
 
 // TrialView is a trial's latest result. A trial trains in rounds, called rungs, and weak trials are pruned after each
-// rung.
+// rung. Params has the value that the trial used for each searched key, and no other key. A learning rate or batch size
+// that training derives from the data is "auto" until the trial has reported it.
 type TrialView struct {
 	Number  int                        `json:"number"`
 	Rung    int                        `json:"rung"`

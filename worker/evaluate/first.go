@@ -24,7 +24,7 @@ func (c *comparison) addFirstAnswers(p *team.Plan, answers *lake.PackedAnswers, 
 		return
 	}
 	var s wire.Segment
-	team.AddPart(p, 2*costOfMetrics, &s, func() (wire.Segment, error) { return c.measureFirstAnswers(in), nil })
+	team.AddPart(p, 2*costOfMetrics, &s, func() (wire.Segment, error) { return c.measureFirstAnswers(in) })
 	if hasGroups {
 		c.addMeanComparison(p, in, &s)
 	}
@@ -35,10 +35,10 @@ func (c *comparison) addFirstAnswers(p *team.Plan, answers *lake.PackedAnswers, 
 }
 
 // measureFirstAnswers measures both models on the answers k for which in[k] is true.
-func (c *comparison) measureFirstAnswers(in []bool) wire.Segment {
+func (c *comparison) measureFirstAnswers(in []bool) (wire.Segment, error) {
 	s := c.measureSegment(wire.FirstAnswers, in, "each question was answered before")
 	if s.Note != "" {
-		return s
+		return s, nil
 	}
 	rights := 0
 	for k, is := range in {
@@ -46,8 +46,13 @@ func (c *comparison) measureFirstAnswers(in []bool) wire.Segment {
 			rights += int(c.paired.Right[k])
 		}
 	}
-	s.AUCLow, s.AUCHigh = metric.AUCBounds(s.Candidate.AUC, rights, int(s.Candidate.Answers)-rights)
-	return s
+	low, high := metric.AUCBounds(s.Candidate.AUC, rights, int(s.Candidate.Answers)-rights)
+	if c.a.Stage.CodeLevel() < featurelevel.DividedStages {
+		s.AUCLow, s.AUCHigh = low, high
+		return s, nil
+	}
+	s.GateLow, s.GateHigh = low, high
+	return c.withStudentInterval(s, in)
 }
 
 // compareWithMean compares the candidate with the per-skill mean on the answers k for which in[k] is true.

@@ -34,6 +34,9 @@ func (c *comparison) addGain(p *team.Plan, e *wire.Evaluation) {
 		}
 		return found, nil
 	})
+	if c.a.Stage.CodeLevel() >= featurelevel.DividedStages {
+		team.AddPart(p, costOfMetrics, &e.Students, func() (int, error) { return len(numberStudents(c.paired.Student)), nil })
+	}
 	p.Then(func() error {
 		e.Gain = gain.Gain
 		e.GainLow = gain.Low

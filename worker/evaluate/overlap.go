@@ -169,6 +169,7 @@ func (c *comparison) compareUnseen(
 	e.Overlap.Of = &found.Of
 	e.Against = found.Against
 	e.Segments = found.Segments
+	e.Students = found.Students
 	e.Gain = found.Gain
 	e.GainLow = found.GainLow
 	e.GainHigh = found.GainHigh

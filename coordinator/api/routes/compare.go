@@ -31,6 +31,7 @@ func (a *api) compareJobs(r *http.Request, v *state.View, on *state.Watch) (wire
 	}
 	c := wire.Comparison{Runs: []wire.ComparedRun{}}
 	var settings, effective []map[string]any
+	var all []runs.Settings
 	for _, ref := range refs {
 		j, err := service.FindJob(v, on, ref)
 		if err != nil {
@@ -47,9 +48,11 @@ func (a *api) compareJobs(r *http.Request, v *state.View, on *state.Watch) (wire
 		found := runs.SettingsOf(j, result)
 		settings = append(settings, found.Stored)
 		effective = append(effective, found.Effective)
+		all = append(all, found)
 	}
 	c.Settings = differentSettings(settings)
 	c.Effective = differentSettings(effective)
+	runs.MarkIncidental(c.Effective, all)
 	return c, nil
 }
 

@@ -290,6 +290,7 @@ func (a *api) jobView(v *state.View, on *state.Watch, j *wire.Job, stages int) w
 		s, ok := v.Stage(nil, k.Job, k.Stage)
 		return ok && s.Of != ""
 	})
+	fillEndedTraining(v, &view)
 	return view
 }
 

@@ -1,7 +1,9 @@
 package routes
 
 import (
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -144,7 +146,8 @@ func (p *Progress) fill(view *wire.JobView, isPart func(task string) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	reports := p.jobs[view.ID]
-	for _, q := range reports {
+	for _, task := range slices.Sorted(maps.Keys(reports)) { // in a fixed order, because reports of one epoch can differ
+		q := reports[task]
 		if q.Epoch >= view.Epoch && q.Epochs > 0 && !isPart(q.Task) {
 			view.Epoch = q.Epoch
 			view.Epochs = q.Epochs

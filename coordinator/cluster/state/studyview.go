@@ -55,7 +55,7 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 		view.Trials = settings.Tune.Trials
 	}
 
-	trials := trialsOf(v, w, s, table)
+	trials := trialsOf(v, w, s, settings.Tune, table)
 	for _, trial := range trials {
 		if trial.Status.Final() {
 			view.Ended++
@@ -80,7 +80,7 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 
 // trialsOf returns a study's trials, ordered by number. A trial has one stage per rung, and the last rung determines
 // its status. If withNodes is true, each trial also lists the workers of its last rung.
-func trialsOf(v *View, w *Watch, s *wire.Stage, withNodes bool) []wire.TrialView {
+func trialsOf(v *View, w *Watch, s *wire.Stage, search jobfile.TuneSpec, withNodes bool) []wire.TrialView {
 	byNumber := map[int]*wire.TrialView{}
 	for _, rung := range v.Parts(w, s.Job, s.Name) { // the rungs of a trial come in order
 		var settings wire.TrialSettings
@@ -89,7 +89,7 @@ func trialsOf(v *View, w *Watch, s *wire.Stage, withNodes bool) []wire.TrialView
 		}
 		trial := byNumber[settings.Number]
 		if trial == nil {
-			trial = &wire.TrialView{Number: settings.Number, Params: settings.Params}
+			trial = &wire.TrialView{Number: settings.Number, Params: v.searchedValues(w, rung, search, settings.Params)}
 			byNumber[settings.Number] = trial
 		}
 		trial.Rung = settings.Rung

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
 )
 
 // The effective values that a job file cannot express.
@@ -50,7 +51,7 @@ func impliedDefaults() map[string]any {
 func effectiveSettings(spec jobfile.Spec, stored map[string]any, result map[string]json.RawMessage) map[string]any {
 	all := maps.Clone(stored)
 	fillEmptySettings(all, impliedDefaults(), "", reflect.ValueOf(spec))
-	for key, field := range chosenByTraining() {
+	for key, field := range wire.ChosenByTraining() {
 		var chosen json.Number
 		switch {
 		case stored[key] != nil:

@@ -13,11 +13,8 @@ type Settings struct {
 	Stored map[string]any
 	// Effective has the values that the run used. It omits only the keys that do not apply to the job.
 	Effective map[string]any
-}
 
-// chosenByTraining maps each setting that training can choose to the field of the result that has the choice.
-func chosenByTraining() map[string]string {
-	return map[string]string{"train.lr": "learning_rate", "train.batch": "batch"}
+	submitted jobfile.Spec // the job file, without the values that a search chose
 }
 
 // SettingsOf returns a job's settings. Both maps are nil if this release cannot parse the job file.
@@ -26,6 +23,8 @@ func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
 	if err != nil {
 		return Settings{}
 	}
+	spec.Name = "" // a run has a separate field for the name
+	submitted := spec
 	var tuned struct {
 		Best map[string]json.RawMessage `json:"best"`
 	}
@@ -35,15 +34,14 @@ func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
 			spec.Train = t
 		}
 	}
-	spec.Name = "" // a run has a separate field for the name
 	stored, err := spec.Settings()
 	if err != nil {
 		return Settings{}
 	}
-	for key := range chosenByTraining() {
+	for key := range wire.ChosenByTraining() {
 		if stored[key] == json.Number("0") { // 0 means that training chooses the value from the size of the data
 			delete(stored, key)
 		}
 	}
-	return Settings{Stored: stored, Effective: effectiveSettings(spec, stored, result)}
+	return Settings{Stored: stored, Effective: effectiveSettings(spec, stored, result), submitted: submitted}
 }

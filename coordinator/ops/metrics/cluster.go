@@ -133,6 +133,10 @@ func (s *scrape) addStored(j *wire.Job, reports map[string]wire.Progress) {
 			continue
 		}
 		last := t.Epochs[len(t.Epochs)-1]
+		stage, ok := s.v.Stage(nil, j.ID, t.Stage)
+		if best := wire.BestEpoch(t.Epochs); best != nil && ok && stage.Status == wire.Done {
+			last.ValidAUC = best.ValidAUC // as in a task's final report
+		}
 		reports[t.Stage] = wire.Progress{Epoch: last.Epoch, Loss: last.Loss, ValidAUC: last.ValidAUC}
 	}
 }

@@ -261,3 +261,24 @@ func TestCollector_OmitsBenchmarksFromPipelines(t *testing.T) {
 		t.Errorf("got %d pipelines, want %d", got, want)
 	}
 }
+
+func TestCollector_ExportsBestAUCOfFinishedTrainingOnNewLeader(t *testing.T) {
+	t.Parallel()
+	c := busy(t)
+	k, _ := c.s.Read().Task(nil, "weekly-2/train/0")
+	epochs := []wire.EpochMetrics{{Epoch: 1, ValidAUC: 0.75}, {Epoch: 2, ValidAUC: 0.7}}
+	c.must(wire.CmdPutEpochs, wire.PutEpochs{Task: k.ID, Token: k.Token, Epochs: epochs})
+	for _, task := range c.s.Read().Tasks(nil, k.Job, k.Stage) {
+		c.must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
+	}
+	want := `
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
+# TYPE cohort_training_valid_auc gauge
+cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.75
+`
+	leader := c.source(true)
+	leader.Progress = func(string) []wire.Progress { return nil }
+	if err := testutil.CollectAndCompare(metrics.New(leader), strings.NewReader(want), "cohort_training_valid_auc"); err != nil {
+		t.Error(err)
+	}
+}

@@ -13,6 +13,8 @@ test.each([
   ],
   [{ logistic, baseline_weights: 'w', overlap: { compared: 0 } }, '+5.00 % against the logistic regression'],
   [{}, `+20.00 % against the per-skill mean ${interval}`],
+  [{ students: 10 }, `+20.00 % against the per-skill mean ${interval}`],
+  [{ students: 9 }, '+20.00 % against the per-skill mean'],
 ])('gains lead with the logistic regression: %j', (fields, want) => {
   const e = { of: { auc: 0.84 }, gain: 0.2, gain_low: 0.1, gain_high: 0.3, ...fields }
   expect(gainsOf(e as Evaluation)).toBe(want)

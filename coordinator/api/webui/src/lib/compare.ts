@@ -18,7 +18,7 @@ export function settingLabel(v: Value | undefined): string {
 // withEffectiveSettings returns the comparison with the settings that the runs used. A leader of an earlier
 // release sends only the settings of the job files.
 export function withEffectiveSettings(c: Comparison): Comparison {
-  return { ...c, settings: c.effective_settings ?? c.settings }
+  return { ...c, settings: c.effective_settings?.filter((s) => !s.incidental) ?? c.settings }
 }
 
 // sortableOf returns the sort key of a setting's value.

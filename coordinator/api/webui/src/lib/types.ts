@@ -65,7 +65,7 @@ export type Status = 'pending' | 'running' | 'done' | 'failed' | 'stopped'
 export type Role = 'admin' | 'operator' | 'viewer' | 'teacher' | 'app' | 'node'
 export type Value = string | number | boolean | null | Value[] | { [key: string]: Value }
 export type Job = Omit<Schemas['JobView'], 'result'> & { result: JobResult }
-type ComparedSetting = { key: string; values: Value[] }
+type ComparedSetting = { key: string; values: Value[]; incidental?: boolean }
 export type Comparison = {
   runs: ComparedRun[]
   settings: ComparedSetting[]

@@ -1,0 +1,53 @@
+package routes
+
+import (
+	"encoding/json"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// trainingSummary is the part of a train stage's result that a job's view repeats.
+type trainingSummary struct {
+	Epochs int           `json:"epochs"`
+	Valid  wire.Measures `json:"valid"` // of the best epoch
+	Rate   float64       `json:"answers_per_second"`
+}
+
+// fillEndedTraining takes a job's epoch and validation AUC from the replicated state, once its training has ended. The tasks'
+// last progress reports may disagree with each other, and a new leader does not have them.
+func fillEndedTraining(v *state.View, view *wire.JobView) {
+	s, ok := v.Stage(nil, view.ID, "train")
+	if !ok || s.Kind != stagekind.Train || !s.Status.Final() {
+		return
+	}
+	summary := summarizeTraining(v, s)
+	if summary.Epochs == 0 {
+		return
+	}
+	view.Epoch = summary.Epochs
+	view.Epochs = summary.Epochs
+	view.ValidAUC = summary.Valid.AUC
+	if summary.Rate > 0 {
+		view.Rate = summary.Rate
+	}
+	var settings wire.TrainSettings
+	if json.Unmarshal(s.Settings, &settings) == nil {
+		view.Epochs = max(view.Epochs, settings.Train.Epochs) // a run that chooses its length can exceed the setting
+	}
+}
+
+// summarizeTraining returns the result of an ended train stage. For a stage that failed or was stopped, it summarizes the
+// completed epochs.
+func summarizeTraining(v *state.View, s *wire.Stage) (summary trainingSummary) {
+	if json.Unmarshal(s.Result, &summary) == nil && summary.Epochs > 0 {
+		return summary
+	}
+	epochs := v.Epochs(nil, s)
+	summary.Epochs = len(epochs)
+	if best := wire.BestEpoch(epochs); best != nil {
+		summary.Valid.AUC = best.ValidAUC
+	}
+	return summary
+}

@@ -1,0 +1,108 @@
+package evaluate
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dkt/metric"
+	"cohort/worker/team"
+)
+
+// simulatePredictions returns predictions of 60 answers per student, for students whose abilities differ widely. The students'
+// numbers have gaps, like those of a test set in which some students have no predicted answer.
+func simulatePredictions(seed uint64, students, level int) *comparison {
+	random := rand.New(rand.NewPCG(seed, 1))
+	c := &comparison{}
+	c.a.Stage = wire.Stage{Kind: stagekind.Evaluate, Code: stagekind.VersionAt(stagekind.Evaluate, level)}
+	for student := range students {
+		ability := 1.5 * random.NormFloat64()
+		estimate := ability + 0.5*random.NormFloat64()
+		for range 60 {
+			ease := 0.7 * random.NormFloat64()
+			right := uint8(0)
+			if random.Float64() < 1/(1+math.Exp(-ability-ease)) {
+				right = 1
+			}
+			c.paired.Candidate = append(c.paired.Candidate, float32(estimate+ease))
+			c.paired.Baseline = append(c.paired.Baseline, float32(ease))
+			c.paired.Right = append(c.paired.Right, right)
+			c.paired.Student = append(c.paired.Student, int32(2*student))
+		}
+	}
+	return c
+}
+
+// firstAnswersOf measures two thirds of the answers as first answers.
+func firstAnswersOf(t *testing.T, c *comparison) wire.Segment {
+	t.Helper()
+	s, err := c.measureFirstAnswers(slices.Repeat([]bool{true, true, false}, len(c.paired.Right)/3))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestMeasureFirstAnswers_IntervalCoversTheTrueAUC(t *testing.T) {
+	t.Parallel()
+	population := simulatePredictions(0, 20_000, wire.FeatureLevel).paired
+	truth, err := metric.AUC(population.Candidate, population.Right)
+	if err != nil {
+		t.Fatal(err)
+	}
+	covered := 0
+	for seed := range uint64(200) {
+		s := firstAnswersOf(t, simulatePredictions(seed+1, 100, wire.FeatureLevel))
+		if s.AUCLow <= truth && truth <= s.AUCHigh {
+			covered++
+		}
+	}
+	t.Logf("%d of 200 intervals cover the AUC %.4f", covered, truth)
+	if covered < 180 || covered > 198 {
+		t.Errorf("covering intervals = %d, want 180 to 198", covered)
+	}
+}
+
+func TestMeasureFirstAnswers_NeedsTenStudentsForAnInterval(t *testing.T) {
+	t.Parallel()
+	for students, want := range map[int]bool{9: false, 10: true} {
+		s := firstAnswersOf(t, simulatePredictions(1, students, wire.FeatureLevel))
+		if s.Students != students {
+			t.Errorf("students = %d, want %d", s.Students, students)
+		}
+		if got := s.AUCHigh > 0; got != want {
+			t.Errorf("%d students: has an interval = %t, want %t", students, got, want)
+		}
+	}
+}
+
+func TestMeasureFirstAnswers_GivesTheGateTheSameBoundsAtEveryLevel(t *testing.T) {
+	t.Parallel()
+	current := firstAnswersOf(t, simulatePredictions(1, 30, wire.FeatureLevel))
+	want := wire.Segment{
+		Name: current.Name, Candidate: current.Candidate, Baseline: current.Baseline, AUCLow: current.GateLow, AUCHigh: current.GateHigh,
+	}
+	if got := firstAnswersOf(t, simulatePredictions(1, 30, featurelevel.NewerModels)); got != want {
+		t.Errorf("segment at the earlier level = %+v, want %+v", got, want)
+	}
+}
+
+func TestAddGain_CountsStudents(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[int]int{featurelevel.NewerModels: 0, wire.FeatureLevel: 7} {
+		c := simulatePredictions(1, 7, level)
+		var p team.Plan
+		var e wire.Evaluation
+		c.addGain(&p, &e)
+		if err := c.team.Run(t.Context(), 1, &p); err != nil {
+			t.Fatal(err)
+		}
+		if e.Students != want {
+			t.Errorf("level %d: students = %d, want %d", level, e.Students, want)
+		}
+	}
+}
