@@ -7,6 +7,9 @@ import "slices"
 func (s Spec) ImpliedDefaults() Spec {
 	d := s.defaults()
 	d.Train.Schedule = DefaultSpecOf(s.Model.Kind).Train.Schedule
+	if s.Split.By == SplitByTime {
+		d.Split.Valid = timeSplitValid
+	}
 	if s.Split.File != "" {
 		d.Split.Student = s.Data.Columns.Student
 	}

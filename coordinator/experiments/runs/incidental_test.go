@@ -39,7 +39,8 @@ func TestChosenKeys_OmitDerivedAndIneffectiveKeys(t *testing.T) {
 		{"train: {patience: 500, epochs: 3}", "train.epochs"},
 		{"features: {recent: 3}", ""},
 		{"split: {by: time, test: 7d}", "split.by split.test"},
-		{pipeline + "register: {model: m}\ngates: {auc: 0}\ndeploy: {}", "deploy.replicas gates.auc kind register.model"},
+		{pipeline + "register: {model: m}\ngates: {auc: 0}", "gates.auc kind register.model"},
+		{pipeline + "register: {model: m, promote: true}\ndeploy: {}", "deploy.replicas kind register.model register.promote"},
 		{
 			pipeline + rekt + "tune: {trials: 2, space: {train.lr: {values: [0.01, 0.02]}}}",
 			"kind model.kind train.lr tune.space.train.lr.values tune.trials",
