@@ -29,7 +29,10 @@ func TestJobMetrics_PrintsTableCSVOrJSON(t *testing.T) {
 				{ID: "demo-a1", Nickname: "calm-otter", Marks: wire.JobMarks{Starred: true, Note: "keep"}, Status: wire.Done, Best: &epochs[0], Last: &epochs[1], Test: &wire.Measures{AUC: 0.79, Accuracy: 0.7, LogLoss: 0.5}},
 				{ID: "demo-a2", Status: wire.Failed},
 			},
-			Settings: []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.01}}},
+			Settings: []wire.ComparedSetting{
+				{Key: "model.inputs", Values: []any{[]string{"a"}, nil}},
+				{Key: "train.lr", Values: []any{0.003, 0.01}},
+			},
 			Effective: []wire.ComparedSetting{
 				{Key: "model.inputs", Values: []any{[]string{"a"}, nil}},
 				{Key: "train.batch", Values: []any{16, 32}, Incidental: true},

@@ -2,6 +2,7 @@ package evaluate
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -51,6 +52,10 @@ func TestEvaluate_GivesTheSameResultOnAnyNumberOfWorkers(t *testing.T) {
 				want, err := run(t.Context(), env, a)
 				if err != nil {
 					t.Fatal(err)
+				}
+				hasInterval := func(s wire.Segment) bool { return s.Students > 0 && s.AUCHigh > 0 }
+				if e := want.Evaluation; e != nil && !slices.ContainsFunc(e.Segments, hasInterval) {
+					t.Errorf("segments = %+v, want the first answers with an interval over students", e.Segments)
 				}
 				for _, members := range []int{1, 3} {
 					s := teamtest.StartTeam(t, members, env, a, run)
