@@ -46,7 +46,7 @@ test('only the stuck and the guessing student need help, and the returning stude
   await show(classHash(ids), 'Class')
   expect(await headline()).toBe('2 of 5 students need help today')
   expect(await studentsIn('Needs help')).toEqual([five.guessing, five.stuck])
-  expect(await rowOf('Needs help', five.stuck).innerText()).toContain(`${stuckOn} (2 of 15 correct)`)
+  expect(await rowOf('Needs help', five.stuck).textContent()).toContain(`${stuckOn} (2 of 15 correct)`)
   expect(await rowOf('Needs help', five.guessing).innerText()).toContain('of 20 correct')
   expect(await studentsIn('Due for review')).toEqual([five.back])
   expect(await table('Students by skill').locator('td.bad').allInnerTexts()).toEqual(['! 2/15'])

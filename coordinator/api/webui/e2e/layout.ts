@@ -49,7 +49,8 @@ function readFragments(): Fragment[] {
       const edge = element.getBoundingClientRect()
       const cutsWidth = box.left < edge.left - tolerance || box.right > edge.right + tolerance
       const cutsHeight = box.top < edge.top - padding || box.bottom > edge.bottom + padding
-      const isShortened = style.textOverflow === 'ellipsis' && element.closest('[title]') !== null
+      const hasTitle = style.textOverflow === 'ellipsis' && element.closest('[title]') !== null
+      const isShortened = hasTitle || (element.matches('.clamp > span') && !cutsWidth)
       const scrolls = ['auto', 'scroll'].includes(style.overflowX)
       if ((cutsWidth || cutsHeight) && !scrolls && !isShortened) box.isClipped = true
       box.left = Math.max(box.left, edge.left)

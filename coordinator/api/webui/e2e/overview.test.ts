@@ -38,16 +38,17 @@ afterAll(async () => {
   await cluster?.close()
 })
 
+const charts = () => page.getByRole('region', { name: `Live performance of ${model}` })
 const needs = () => page.getByRole('region', { name: 'Needs attention' })
 const production = () => page.getByRole('region', { name: `In production: ${model}` })
 
 test('the first screen has what is in production, and how it does', async () => {
   await page.goto(cluster.url)
   await production().getByText('Version 1 serves all students').waitFor()
-  await production()
+  await charts()
     .getByRole('img', { name: /^AUC by day\. @1: [34] values/ })
     .waitFor()
-  await production()
+  await charts()
     .getByRole('img', { name: /^Calibration error by day\. @1: [34] values/ })
     .waitFor()
   const shown = async () => Number(await production().getByRole('definition').first().textContent())

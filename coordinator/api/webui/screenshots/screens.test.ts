@@ -12,6 +12,8 @@ import { missingRoutes, prepareTour, showView, type Tour } from '../e2e/tour'
 
 const folder = resolve(import.meta.dirname, '../../../../bin/screens')
 
+const manualPicture = resolve(import.meta.dirname, '../../../../cli/docs/page.png')
+
 let cluster: Cluster
 let browser: Browser
 let tour: Tour
@@ -33,6 +35,14 @@ afterAll(async () => {
 
 test('every route has a screenshot', () => {
   expect(missingRoutes(tour)).toEqual([])
+})
+
+test('the picture of Overview in the manual', async () => {
+  const page = await browser.newPage({ viewport: { width: 1360, height: 1100 }, reducedMotion: 'reduce' })
+  await showView(page, cluster, 'overview', 'overview')
+  await page.getByRole('img', { name: /^AUC by day/ }).waitFor()
+  await page.screenshot({ path: manualPicture })
+  await page.close()
 })
 
 for (const width of widths) {

@@ -22,6 +22,7 @@ import { Runs } from './screens/runs'
 import { Schedules } from './screens/schedules'
 import { Serving } from './screens/serving'
 import { StudentScreen } from './screens/student'
+import { WholeText } from './ui/whole-text'
 
 const groups = ['Teachers', 'Researchers', 'Operators'] as const
 
@@ -114,6 +115,7 @@ function Page({ who }: { who: WhoAmI }) {
       <Head who={who} screens={seen} current={screen?.name} skip={() => main.current?.focus()} />
       <main ref={main} tabIndex={-1}>
         {screen ? <screen.show route={route} key={at} /> : <Nowhere who={who} />}
+        <WholeText />
       </main>
     </>
   )

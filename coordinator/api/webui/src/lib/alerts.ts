@@ -39,6 +39,11 @@ export function linkOfAlert(
   return details
 }
 
+// isAboutJobs reports whether an alert concerns jobs, rather than the cluster or a production model.
+export function isAboutJobs(a: Pick<Alert, 'text' | 'labels'>): boolean {
+  return failedJob.test(a.text) || Boolean(a.labels?.run)
+}
+
 // withoutCommands cuts a reason before the first clause that quotes a terminal command.
 export function withoutCommands(reason: string): string {
   const clauses = reason.split(/(?=[:;.] )/)

@@ -26,13 +26,6 @@ export function useSkillName(): (skill: string) => string {
   return namerOf(useContext(Names)?.names)
 }
 
-// SkillName shows a skill's whole name, because long names may differ in one word only. Lines may break after
-// underscores.
-export function SkillName({ of: skill }: { of: string }) {
-  const parts = useSkillName()(skill).split(/(?<=_)/)
-  return <>{parts.map((part, k) => (k === 0 ? part : [<wbr key={k} />, part]))}</>
-}
-
 // namerOf returns a function that looks up a skill's display name, and falls back to its ID.
 export function namerOf(known: Record<string, string> | null | undefined): (skill: string) => string {
   const names = known ?? {}

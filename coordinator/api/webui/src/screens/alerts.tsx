@@ -6,6 +6,7 @@ import type { Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Alert, Silence } from '../lib/types'
 import { Ask } from '../ui/ask'
+import { Clamp, Detail } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 
@@ -69,12 +70,12 @@ function Alerts() {
                   <State of={a.status} />
                   <div>
                     <AlertSummary alert={a} />
-                    <small>
+                    <Detail>
                       {a.rule}, started {fromNow(a.since_ms, now)}
                       {a.ended_ms ? `, resolved ${fromNow(a.ended_ms, now)}` : ''}
                       {a.by && `, acknowledged by ${a.by}${a.note ? `: ${a.note}` : ''}`}
                       {a.silence && ', silenced'}
-                    </small>
+                    </Detail>
                   </div>
                   <Actions alert={a} />
                 </li>
@@ -92,9 +93,9 @@ function Alerts() {
 export function AlertSummary({ alert }: { alert: Alert }) {
   const { href, label } = linkOfAlert(alert, useMay('teacher'))
   return (
-    <>
-      {summarizeAlert(alert)} <a href={href}>{label}</a>
-    </>
+    <div class="alert-summary">
+      <Clamp>{summarizeAlert(alert)}</Clamp> <a href={href}>{label}</a>
+    </div>
   )
 }
 
@@ -149,10 +150,12 @@ function Silences() {
         {open.map((s) => (
           <li key={s.id}>
             <div>
-              {s.rule || 'All alerts'} {Object.values(s.labels ?? {}).join(', ')}
-              <small>
+              <Clamp>
+                {s.rule || 'All alerts'} {Object.values(s.labels ?? {}).join(', ')}
+              </Clamp>
+              <Detail>
                 until {moment(s.until_ms)}, by {s.by || 'an unknown user'}: {s.reason}
-              </small>
+              </Detail>
             </div>
             {operator && (
               <Ask

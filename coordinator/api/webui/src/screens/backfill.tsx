@@ -4,6 +4,7 @@ import { useMay } from '../lib/session'
 import type { Backfill, BackfillPlan, Schedule } from '../lib/types'
 import { Ask } from '../ui/ask'
 import { Bar } from '../ui/bar'
+import { Detail } from '../ui/clamp'
 import { State } from '../ui/state'
 
 const week = 7 * 86_400_000
@@ -110,10 +111,10 @@ function Line({ schedule: s, backfill: b }: { schedule: Schedule; backfill: Back
           label={parts.filter(Boolean).join(', ')}
           tone={b.failed > 0 ? 'bad' : 'good'}
         />
-        <small>
+        <Detail>
           {b.id}, {moment(b.from_ms, zone).slice(0, 10)} to {moment(b.to_ms - 1, zone).slice(0, 10)}
           {b.reason && `: ${b.reason}`}
-        </small>
+        </Detail>
       </div>
       {operator && b.status === 'running' && (
         <Ask

@@ -1,12 +1,14 @@
 import { useState } from 'preact/hooks'
+import { abbreviateHeader, maxHeaderLength } from '../lib/abbreviate'
 import { type ClassGrid, type ClassStudent, matchesFilter } from '../lib/class-grid'
 import { count } from '../lib/format'
 import { byUrgency, states } from '../lib/progress'
 import { setQuery } from '../lib/route'
+import { Clamp } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { look } from '../ui/state'
 import type { LinkTo } from './class-lists'
-import { FirstRows, SkillLabel, useSkillLabel } from './student-parts'
+import { FirstRows, useSkillLabel } from './student-parts'
 
 const firstSkills = 10 // number of columns that fit on a desktop screen
 const caption = 'Students by skill'
@@ -102,16 +104,19 @@ export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: str
 // Cells is the grid's table. Clicking a skill sorts the students by it.
 function Cells({ students, skills, linkTo }: { students: ClassStudent[]; skills: string[]; linkTo: LinkTo }) {
   const [by, setBy] = useState('')
+  const labelOf = useSkillLabel()
+  const labels = skills.map(labelOf)
   const head = (skill: string, column: number) => (
     <th key={skill} scope="col" aria-sort={skill === by ? 'ascending' : undefined}>
       <button
         type="button"
-        class="sort"
+        class={labelOf(skill).length > maxHeaderLength ? 'sort long' : 'sort'}
+        aria-label={labelOf(skill)}
         tabIndex={column === 0 ? 0 : -1}
         onKeyDown={focusNeighbour}
         onClick={() => setBy(skill === by ? '' : skill)}
       >
-        <SkillLabel of={skill} />
+        <Clamp whole={labelOf(skill)}>{abbreviateHeader(labelOf(skill), labels)}</Clamp>
       </button>
     </th>
   )
@@ -131,9 +136,7 @@ function Cells({ students, skills, linkTo }: { students: ClassStudent[]; skills:
             <tbody>
               {shown.map((s) => (
                 <tr key={s.student}>
-                  <th scope="row" title={s.student}>
-                    {linkTo(s.student)}
-                  </th>
+                  <th scope="row">{linkTo(s.student)}</th>
                   <td>{s.total.answers > 0 && `${s.total.correct}/${s.total.answers}`}</td>
                   {skills.map((skill) => cell(s, skill))}
                 </tr>

@@ -4,14 +4,29 @@ import type { ComponentChildren } from 'preact'
 import type { ClassGrid, ClassSkill } from '../lib/class-grid'
 import { count, plural } from '../lib/format'
 import { due, type Progress, rightOf, withState } from '../lib/progress'
+import { Clamp } from '../ui/clamp'
 import { type Column, Table } from '../ui/table'
-import { FirstRows, listOf, SkillLabel, SkillList } from './student-parts'
+import { FirstRows, listOf, SkillList, SkillName } from './student-parts'
 
 // LinkTo returns a link to a student's screen.
 export type LinkTo = (student: string) => ComponentChildren
 
+type ShortId = (student: string) => string
+
+// StudentList names the first students of a group.
+function StudentList({ label, ids, shortId }: { label: string; ids: string[]; shortId: ShortId }) {
+  return <Clamp whole={`${label}: ${listOf(ids)}`}>{`${label}: ${listOf(ids.map(shortId))}`}</Clamp>
+}
+
+interface HelpProps {
+  grid: ClassGrid
+  isPast: boolean
+  linkTo: LinkTo
+  shortId: ShortId
+}
+
 // HelpToday has one line for each student who needs help.
-export function HelpToday({ grid, isPast, linkTo }: { grid: ClassGrid; isPast: boolean; linkTo: LinkTo }) {
+export function HelpToday({ grid, isPast, linkTo, shortId }: HelpProps) {
   const needy = grid.students.filter((s) => s.helpWith.length > 0)
   const beginners = grid.students.filter((s) => s.isTooEarly).map((s) => s.student)
   const total = plural(grid.students.length + grid.absent.length, 'student')
@@ -31,7 +46,11 @@ export function HelpToday({ grid, isPast, linkTo }: { grid: ClassGrid; isPast: b
           {(shown) => <Table caption="Needs help" id={(s) => s.student} rows={shown} columns={columns} />}
         </FirstRows>
       )}
-      {beginners.length > 0 && <small class="dim">Too few answers to say: {listOf(beginners)}</small>}
+      {beginners.length > 0 && (
+        <small class="dim">
+          <StudentList label="Too few answers to say" ids={beginners} shortId={shortId} />
+        </small>
+      )}
     </section>
   )
 }
@@ -40,32 +59,38 @@ function MainTrouble({ of: { helpWith } }: { of: Progress }) {
   const [first, ...others] = helpWith
   if (!first) return null
   return (
-    <>
+    <div class="trouble">
       <strong>
-        <SkillLabel of={first.name} />
+        <SkillName of={first.name} />
       </strong>{' '}
       <span class="dim">
         ({rightOf(first.period)} correct){others.length > 0 && ` and ${count(others.length)} more`}
       </span>
-    </>
+    </div>
   )
 }
 
-function describeGroup(k: ClassSkill): string {
+function describeGroup(k: ClassSkill, shortId: ShortId): ComponentChildren {
   const ofAll = `of the ${count(k.students)} who practised it`
   if (k.isClassProblem) return `Most of the class is stuck: ${count(k.stuck)} ${ofAll}`
-  return `Hard for ${count(k.struggling.length)} ${ofAll}: ${listOf(k.struggling)}`
+  return (
+    <StudentList
+      label={`Hard for ${count(k.struggling.length)} ${ofAll}`}
+      ids={k.struggling}
+      shortId={shortId}
+    />
+  )
 }
 
 // TeachAgain lists the skills on which a group of students struggles.
-export function TeachAgain({ skills }: { skills: ClassSkill[] }) {
+export function TeachAgain({ skills, shortId }: { skills: ClassSkill[]; shortId: ShortId }) {
   const entry = (k: ClassSkill) => (
-    <li key={k.name}>
+    <li key={k.name} class="trouble">
       <strong>
-        <SkillLabel of={k.name} />
+        <SkillName of={k.name} />
       </strong>{' '}
       <span class="dim">({rightOf(k.period)} answers correct)</span>
-      <p>{describeGroup(k)}</p>
+      <p>{describeGroup(k, shortId)}</p>
     </li>
   )
   return (
@@ -94,7 +119,14 @@ export function DueForReview({ students, linkTo }: { students: Progress[]; linkT
   if (rows.length === 0) return null
   const columns: Column<Progress>[] = [
     { head: 'Student', main: true, cell: (s) => linkTo(s.student) },
-    { head: 'Skills', cell: (s) => <SkillList of={withState(s.skills, due)} /> },
+    {
+      head: 'Skills',
+      cell: (s) => (
+        <Clamp>
+          <SkillList of={withState(s.skills, due)} />
+        </Clamp>
+      ),
+    },
   ]
   return (
     <section class="reasons">

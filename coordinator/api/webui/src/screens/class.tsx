@@ -1,4 +1,5 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { abbreviateIds } from '../lib/abbreviate'
 import type { ApiError } from '../lib/api'
 import { type ClassWork, cleanIds, formatIds, parseIds, readClass } from '../lib/class'
 import { gridOf } from '../lib/class-grid'
@@ -7,6 +8,7 @@ import type { Live } from '../lib/live'
 import { type Standing, sumOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
 import { WithSkillNames } from '../lib/skill-names'
+import { Clamp } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { Heatmap, SkipToGrid } from './class-heatmap'
 import { DueForReview, HelpToday, TeachAgain } from './class-lists'
@@ -114,7 +116,12 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
   if (students.length === 0) return <Notes all={all} />
   const total = sumOf(students.map((s) => s.total))
   const studentQuery = `?${query}&end=${period.endMs}`
-  const linkTo = (id: string) => <a href={link(['students', id]) + studentQuery}>{id}</a>
+  const shortId = abbreviateIds(all.map((s) => s.student))
+  const linkTo = (id: string) => (
+    <a class="student" href={link(['students', id]) + studentQuery} aria-label={id}>
+      <Clamp whole={id}>{shortId(id)}</Clamp>
+    </a>
+  )
   return (
     <>
       <TimeNotes period={period} date={query.get('at') ?? ''} />
@@ -126,8 +133,8 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
             {percent(total.correct / total.answers)} of their answers were correct.
           </p>
           <div class="verdicts">
-            <HelpToday grid={grid} isPast={period.isPast} linkTo={linkTo} />
-            <TeachAgain skills={grid.toTeach} />
+            <HelpToday grid={grid} isPast={period.isPast} shortId={shortId} linkTo={linkTo} />
+            <TeachAgain skills={grid.toTeach} shortId={shortId} />
           </div>
         </>
       ) : (

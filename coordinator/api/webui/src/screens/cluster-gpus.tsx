@@ -1,6 +1,7 @@
 import { type Gauge, gpuRows } from '../lib/gpus'
 import type { Node } from '../lib/types'
 import { Bar } from '../ui/bar'
+import { Detail, Name } from '../ui/clamp'
 import { Table } from '../ui/table'
 
 // GPUs lists the workers' GPUs. It shows nothing if no worker has a GPU.
@@ -21,8 +22,8 @@ export function GPUs({ nodes }: { nodes: Node[] }) {
             main: true,
             cell: (g) => (
               <>
-                {g.id}
-                <small>{g.detail}</small>
+                <Name of={g.id} />
+                <Detail>{g.detail}</Detail>
               </>
             ),
           },

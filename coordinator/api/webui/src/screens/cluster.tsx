@@ -6,6 +6,7 @@ import { useMay } from '../lib/session'
 import type { Coordinator, Node } from '../lib/types'
 import { Ask } from '../ui/ask'
 import { Bar } from '../ui/bar'
+import { Detail, Name } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
@@ -53,8 +54,8 @@ function Workers({ nodes }: { nodes: Live<Node[]> }) {
                   main: true,
                   cell: (n) => (
                     <>
-                      {n.id}
-                      <small>{n.reason || <Tasks of={n} />}</small>
+                      <Name of={n.id} />
+                      <Detail>{n.reason || <Tasks of={n} />}</Detail>
                     </>
                   ),
                 },

@@ -2,6 +2,7 @@ import type { Dataset } from '../lib/datasets'
 import { count, fromNow, moment } from '../lib/format'
 import { useLive, useNow } from '../lib/live'
 import { link, type Route, setQuery } from '../lib/route'
+import { Name } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { Table } from '../ui/table'
 import { DatasetScreen } from './dataset'
@@ -62,7 +63,7 @@ function DatasetTable({ sets }: { sets: Dataset[] }) {
             sort: (d) => d.name,
             cell: (d) => (
               <>
-                <a href={link(['data', d.id])}>{d.name || 'unnamed'}</a>
+                <Name of={d.name || 'unnamed'} href={link(['data', d.id])} />
                 <small>{d.id.slice(0, 12)}</small>
               </>
             ),

@@ -98,7 +98,7 @@ export function Skills({ skills, all }: { skills: AnswersOf[]; all: number }) {
               head: 'Skill',
               main: true,
               sort: (s) => s.name,
-              cell: (s) => <span class="place">{s.name}</span>,
+              cell: (s) => s.name,
             },
             { head: 'Answers', num: true, sort: (s) => s.answers, cell: (s) => count(s.answers) },
             {

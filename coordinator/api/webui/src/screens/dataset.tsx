@@ -3,6 +3,7 @@ import type { Counts, Dataset, Lineage, Origin } from '../lib/datasets'
 import { count, fromNow, moment, percent, plural } from '../lib/format'
 import { useLive, useNow, useOnce } from '../lib/live'
 import { link } from '../lib/route'
+import { Name } from '../ui/clamp'
 import { Copy, Hint, Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
@@ -176,7 +177,7 @@ function UsedBy({ lineage: l, now }: { lineage: Lineage; now: number }) {
             id={(j) => j.id}
             rows={l.jobs}
             columns={[
-              { head: 'Job', main: true, cell: (j) => <a href={link(['jobs', j.id])}>{j.id}</a> },
+              { head: 'Job', main: true, cell: (j) => <Name of={j.id} href={link(['jobs', j.id])} /> },
               { head: 'Kind', wide: true, cell: (j) => j.kind },
               { head: 'State', cell: (j) => <State of={j.status} /> },
               { head: 'Submitted', num: true, wide: true, cell: (j) => fromNow(j.submitted_ms, now) },

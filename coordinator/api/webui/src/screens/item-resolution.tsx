@@ -5,6 +5,7 @@ import { moment } from '../lib/format'
 import type { Schemas } from '../lib/types'
 import { Act } from '../ui/act'
 import { Ask, type Field } from '../ui/ask'
+import { Clamp } from '../ui/clamp'
 import { Table } from '../ui/table'
 import { FirstRows } from './student-parts'
 
@@ -96,7 +97,11 @@ export function Resolved({ all, mayUndo, changed }: ResolvedProps) {
   const verdict = (r: Resolution) => (
     <div class="finding">
       <p>{verdictOf(r)}</p>
-      {r.reason && <p class="dim">Reason: {r.reason}</p>}
+      {r.reason && (
+        <p class="dim">
+          <Clamp>Reason: {r.reason}</Clamp>
+        </p>
+      )}
       <p class="dim">
         Resolved {r.by && `by ${r.by} `}at {moment(r.time_ms)}
       </p>

@@ -1,6 +1,7 @@
 import { count, decimal, percent } from '../lib/format'
-import { SkillName } from '../lib/skill-names'
+import { useSkillName } from '../lib/skill-names'
 import type { Schemas } from '../lib/types'
+import { Clamp, Name } from '../ui/clamp'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { type Resolution, Resolve, verdictOf } from './item-resolution'
@@ -42,13 +43,14 @@ interface Props {
 }
 
 export function ItemTable({ items, minStudents, chosen, choose, model, mayResolve, changed }: Props) {
+  const nameOf = useSkillName()
   const question = (i: Item) => (
     <>
       <button type="button" class="quiet" onClick={() => choose(i.item)}>
-        {i.item}
+        <Name of={i.item} />
       </button>
       <small>
-        <SkillName of={i.skill} />
+        <Name of={nameOf(i.skill)} />
       </small>
     </>
   )
@@ -61,7 +63,9 @@ export function ItemTable({ items, minStudents, chosen, choose, model, mayResolv
           text={findingNames[i.finding] ?? i.finding}
         />
       )}
-      <p>{i.finding ? i.reason || i.text : noFinding(i)}</p>
+      <p>
+        <Clamp>{i.finding ? i.reason || i.text : noFinding(i)}</Clamp>
+      </p>
       {i.resolution && <p class="dim">Resolved: {verdictOf(i.resolution)}</p>}
       {mayResolve && i.finding && <Resolve model={model} item={i.item} hasFinding changed={changed} />}
     </div>

@@ -5,6 +5,7 @@ import { plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { link } from '../lib/route'
 import type { Job } from '../lib/types'
+import { Clamp, Detail } from '../ui/clamp'
 import { State } from '../ui/state'
 import { LeftOutTable } from './left-out'
 
@@ -57,9 +58,9 @@ function Checks({ checks }: { checks: DataCheck[] }) {
         <li key={c.name}>
           <State of={c.status} />
           <div>
-            {c.text}
+            <Clamp>{c.text}</Clamp>
             {c.lines?.map((line) => (
-              <small key={line}>{line}</small>
+              <Detail key={line}>{line}</Detail>
             ))}
           </div>
         </li>

@@ -3,6 +3,7 @@ import { useNow } from '../lib/live'
 import { link } from '../lib/route'
 import { describeUsage, isEstimate, type Span, timelineOf } from '../lib/timeline'
 import type { Job, Stage, Training } from '../lib/types'
+import { Detail, Name } from '../ui/clamp'
 import { look, State } from '../ui/state'
 import { Table } from '../ui/table'
 
@@ -25,11 +26,11 @@ export function Stages({ job }: { job: Job }) {
             main: true,
             cell: (s) => (
               <>
-                {s.name}
-                <small>{describeStage(s)}</small>
-                <small>
+                <Name of={s.name} />
+                <Detail>{describeStage(s)}</Detail>
+                <Detail>
                   <Why stage={s} job={job} />
-                </small>
+                </Detail>
               </>
             ),
           },

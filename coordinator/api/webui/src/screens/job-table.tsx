@@ -1,16 +1,18 @@
 import { useState } from 'preact/hooks'
-import { decimal, duration, fromNow, moment, plural } from '../lib/format'
+import { decimal, duration, plural } from '../lib/format'
 import { epochOf, warningsOf } from '../lib/jobs'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
+import { Clamp, Detail, Name } from '../ui/clamp'
+import { DateTime } from '../ui/date-time'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { JobActions } from './job-actions'
 import { Star } from './marks'
 
 // JobTable lists jobs, and lets the user select jobs to compare.
-export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
+export function JobTable({ jobs }: { jobs: Job[] }) {
   const [chosen, setChosen] = useState<string[]>([])
   const operator = useMay('operator')
   const toggle = (id: string) =>
@@ -56,20 +58,37 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
             main: true,
             cell: (j) => (
               <>
-                <Star run={j} />
-                <a href={link(['jobs', j.id])}>{j.id}</a> <span class="nickname">{j.nickname}</span>
-                <small>{standing(j)}</small>
-                {j.marks?.note && <small class="noted">{j.marks.note}</small>}
+                <div class="name-line">
+                  <Star run={j} />
+                  <div class="job-names">
+                    <Name of={j.id} href={link(['jobs', j.id])} />{' '}
+                    <span class="nickname">
+                      <Clamp>{j.nickname}</Clamp>
+                    </span>
+                  </div>
+                </div>
+                <Detail>{standing(j)}</Detail>
+                {j.marks?.note && (
+                  <small class="noted">
+                    <Clamp>{j.marks.note}</Clamp>
+                  </small>
+                )}
               </>
             ),
           },
+          { head: 'Test AUC', num: true, cell: (j) => decimal(j.result.test?.auc) },
+          { head: 'Submitted', num: true, cell: (j) => <DateTime ms={j.submitted_ms} /> },
           {
-            head: 'Submitted',
+            head: 'Run time',
             num: true,
-            cell: (j) => <time title={moment(j.submitted_ms)}>{fromNow(j.submitted_ms, now)}</time>,
+            wide: true,
+            cell: (j) => (
+              <>
+                {duration(j.worked_ms)}
+                <small>waited {duration(j.waited_ms)}</small>
+              </>
+            ),
           },
-          { head: 'Wait time', num: true, wide: true, cell: (j) => duration(j.waited_ms) },
-          { head: 'Run time', num: true, wide: true, cell: (j) => duration(j.worked_ms) },
           {
             head: 'Actions',
             wide: true,
@@ -86,12 +105,11 @@ export function JobTable({ jobs, now }: { jobs: Job[]; now: number }) {
   )
 }
 
-// standing summarizes a job's progress or result.
+// standing summarizes a job's progress and problems.
 export function standing(j: Job): string {
   const parts: string[] = []
   if (j.status === 'running' && j.epochs) parts.push(epochOf(j))
   if (j.status === 'running' && j.valid_auc) parts.push(`validation AUC ${decimal(j.valid_auc)}`)
-  if (j.result.test) parts.push(`test AUC ${decimal(j.result.test.auc)}`)
   if (j.reason) parts.push(j.reason)
   return [...parts, ...warningsOf(j)].join(' · ')
 }

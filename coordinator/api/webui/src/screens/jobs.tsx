@@ -1,7 +1,7 @@
 import { useRef } from 'preact/hooks'
 import type { Overview } from '../lib/findings'
 import { jobsPath, runningFirst, times } from '../lib/jobs'
-import { type Live, useLive, useNow } from '../lib/live'
+import { type Live, useLive } from '../lib/live'
 import { link, type Route, setQuery } from '../lib/route'
 import type { Job, Status } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
@@ -25,7 +25,6 @@ export function Jobs({ route: { query } }: { route: Route }) {
   const open = useOverview(unfiltered).value?.open ?? []
   const shown = useRef(answer) // keeps the previous list visible while the user types
   if (answer.value || answer.error || answer.lost) shown.current = answer
-  const now = useNow()
   return (
     <>
       <h1>Jobs</h1>
@@ -41,7 +40,7 @@ export function Jobs({ route: { query } }: { route: Route }) {
             <>
               {found.length > 0 ? (
                 <section>
-                  <JobTable jobs={found} now={now} />
+                  <JobTable jobs={found} />
                 </section>
               ) : (
                 <NoneFound />

@@ -1,4 +1,5 @@
 import { plural } from '../lib/format'
+import { Clamp, Name } from '../ui/clamp'
 import { Table } from '../ui/table'
 
 // LeftOut counts the input that was excluded from training for one reason.
@@ -10,9 +11,16 @@ export interface LeftOut {
 }
 
 const columns = [
-  { head: 'Reason', main: true, cell: (l: LeftOut) => l.reason },
+  { head: 'Reason', main: true, cell: (l: LeftOut) => <Clamp>{l.reason}</Clamp> },
   { head: 'Excluded', num: true, cell: (l: LeftOut) => plural(l.count, l.what) },
-  { head: 'First example', cell: (l: LeftOut) => <span class="place">{l.at || '–'}</span> },
+  {
+    head: 'First example',
+    cell: (l: LeftOut) => (
+      <span class="place">
+        <Name of={l.at || '–'} />
+      </span>
+    ),
+  },
 ]
 
 // LeftOutTable shows what was left out of the data, why, and where to find an example.

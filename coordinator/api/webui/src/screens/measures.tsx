@@ -1,5 +1,6 @@
 import { count, decimal } from '../lib/format'
 import type { Measures } from '../lib/types'
+import { Detail, Name } from '../ui/clamp'
 import { Table } from '../ui/table'
 
 interface Row {
@@ -21,8 +22,8 @@ export function MeasureTable({ caption, rows }: { caption: string; rows: Row[] }
           main: true,
           cell: (r) => (
             <>
-              {r.name}
-              {r.note && <small>{r.note}</small>}
+              <Name of={r.name} />
+              {r.note && <Detail>{r.note}</Detail>}
             </>
           ),
         },

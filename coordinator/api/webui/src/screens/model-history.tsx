@@ -2,6 +2,7 @@ import { path } from '../lib/api'
 import { moment } from '../lib/format'
 import { useLive } from '../lib/live'
 import type { ModelChange } from '../lib/types'
+import { Detail } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
 
 // History lists the changes to a model with their author and time, newest first.
@@ -18,8 +19,8 @@ export function History({ model }: { model: string }) {
                 <time>{moment(c.time_ms)}</time>
                 <span>
                   {sentence(c)}
-                  {c.reason && <small>{c.reason}</small>}
-                  {c.passed_over && <small>overridden gates: {c.passed_over}</small>}
+                  {c.reason && <Detail>{c.reason}</Detail>}
+                  {c.passed_over && <Detail>overridden gates: {c.passed_over}</Detail>}
                 </span>
               </li>
             ))}

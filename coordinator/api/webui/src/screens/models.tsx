@@ -1,11 +1,13 @@
 import { path, write } from '../lib/api'
-import { decimal, fromNow, moment } from '../lib/format'
-import { useLive, useNow, useOnce } from '../lib/live'
+import { decimal } from '../lib/format'
+import { useLive, useOnce } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Deployment, Job, Model, ModelView, Version } from '../lib/types'
 import { countVersions } from '../lib/versions'
 import { Ask } from '../ui/ask'
+import { Name } from '../ui/clamp'
+import { DateTime } from '../ui/date-time'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
@@ -42,21 +44,27 @@ function ModelList() {
               id={(m) => m.name}
               rows={all}
               columns={[
-                { head: 'Model', main: true, cell: (m) => <a href={link(['models', m.name])}>{m.name}</a> },
+                {
+                  head: 'Model',
+                  main: true,
+                  cell: (m) => <Name of={m.name} href={link(['models', m.name])} />,
+                },
                 {
                   head: 'In production',
                   num: true,
                   cell: (m) => (
-                    <VersionLink model={m.name} version={m.production || m.external?.production?.at(-1)} />
+                    <VersionSummary model={m} version={m.production || m.external?.production?.at(-1)} />
                   ),
                 },
                 {
                   head: 'Staging',
+                  wide: true,
                   num: true,
                   cell: (m) => (
-                    <VersionLink model={m.name} version={m.staging || m.external?.staging?.at(-1)} />
+                    <VersionSummary model={m} version={m.staging || m.external?.staging?.at(-1)} />
                   ),
                 },
+                { head: 'Newest', num: true, cell: (m) => <NewestVersion model={m} /> },
                 { head: 'Versions', num: true, wide: true, cell: countVersions },
               ]}
             />
@@ -64,6 +72,36 @@ function ModelList() {
         }
       </Loaded>
     </>
+  )
+}
+
+// useVersions reads a model's versions whenever the model changes. A blocking query for each row of the list would
+// exhaust the browser's connections.
+function useVersions(m: Model): Version[] {
+  return useOnce<ModelView>(path('models', m.name), m.modify_index).value?.list ?? []
+}
+
+function NewestVersion({ model }: { model: Model }) {
+  const newest = useVersions(model).at(-1)
+  return <VersionSummary model={model} version={newest?.version} />
+}
+
+// VersionSummary shows a version with its test AUC and the time of its registration.
+function VersionSummary({ model, version }: { model: Model; version: number | undefined }) {
+  const found = useVersions(model).find((v) => v.version === version)
+  return (
+    <div class="version-summary">
+      <VersionLink model={model.name} version={version} />
+      {found && (
+        <>
+          {' '}
+          {found.starter ? 'starter' : found.external ? 'external' : `AUC ${decimal(found.auc)}`}
+          <small>
+            <DateTime ms={found.created_ms} />
+          </small>
+        </>
+      )}
+    </div>
   )
 }
 
@@ -78,7 +116,6 @@ export function VersionLink({ model, version }: { model: string; version: number
 
 function ModelScreen({ name }: { name: string }) {
   const model = useLive<ModelView>(path('models', name))
-  const now = useNow()
   const operator = useMay('operator')
   return (
     <Loaded live={model}>
@@ -116,7 +153,7 @@ function ModelScreen({ name }: { name: string }) {
                 head: 'Registered',
                 num: true,
                 wide: true,
-                cell: (v) => <time title={moment(v.created_ms)}>{fromNow(v.created_ms, now)}</time>,
+                cell: (v) => <DateTime ms={v.created_ms} />,
               },
               {
                 head: 'Source',
@@ -132,7 +169,9 @@ function ModelScreen({ name }: { name: string }) {
                       )}
                     </>
                   ) : (
-                    <a href={link(['jobs', v.job])}>{v.job}</a>
+                    <div class="source-job">
+                      <Name of={v.job} href={link(['jobs', v.job])} />
+                    </div>
                   ),
               },
               ...(operator

@@ -1,25 +1,25 @@
 import type { Overview } from '../lib/findings'
 import { duration, plural } from '../lib/format'
 import { jobsPath, progressOf, runningFirst } from '../lib/jobs'
-import { useLive, useNow } from '../lib/live'
+import { useLive } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import type { Job } from '../lib/types'
+import { Detail, Name } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { NeedsAttention } from './attention'
 import { JobTable } from './job-table'
 import { Jobs, NoJobYet, useOverview } from './jobs'
-import { Production } from './production'
+import { LiveCharts, Production } from './production'
 
 const newestJobs = 10
 const runningShown = 5
 
-// OverviewScreen shows the items that need attention, the running jobs, the production models and the newest
+// OverviewScreen shows the items that need attention, the production models, the running jobs and the newest
 // jobs.
 export function OverviewScreen({ route }: { route: Route }) {
   const overview = useOverview()
   const jobs = useLive<Job[]>(jobsPath(new URLSearchParams(), newestJobs), '3s')
-  const now = useNow()
   if (overview.error?.code === 'not_found') return <Jobs route={route} /> // an older leader has no overview
   return (
     <>
@@ -30,11 +30,12 @@ export function OverviewScreen({ route }: { route: Route }) {
             <NoJobYet />
           ) : (
             <>
-              <div class="halves">
-                <NeedsAttention overview={o} />
-                <Running of={o} />
-              </div>
+              <NeedsAttention overview={o} />
               <Production models={o.production} />
+              {o.open.length > 0 && <Running of={o} />}
+              {o.production.map((m) => (
+                <LiveCharts key={m.name} model={m} />
+              ))}
               <section>
                 <div class="title">
                   <h2>Jobs</h2>
@@ -45,7 +46,7 @@ export function OverviewScreen({ route }: { route: Route }) {
                 <Loaded live={jobs}>
                   {(newest) => {
                     const shown = runningFirst(newest, o.open).filter((j) => j.kind !== 'serve')
-                    return <JobTable jobs={shown.slice(0, newestJobs)} now={now} />
+                    return <JobTable jobs={shown.slice(0, newestJobs)} />
                   }}
                 </Loaded>
               </section>
@@ -62,7 +63,6 @@ function Running({ of: o }: { of: Overview }) {
   return (
     <section aria-labelledby="running">
       <h2 id="running">Running now</h2>
-      {o.open.length === 0 && <p class="dim">No running or pending jobs.</p>}
       <ul class="items">
         {o.open.slice(0, runningShown).map((j) => (
           <Progress key={j.id} job={j} />
@@ -78,13 +78,13 @@ function Progress({ job: j }: { job: Job }) {
   return (
     <li>
       <div>
-        <a href={link(['jobs', j.id])}>{j.id}</a>
+        <Name of={j.id} href={link(['jobs', j.id])} />
         {share !== undefined && <progress value={share} aria-label={`Progress of ${j.id}`} />}
-        <small>{text}</small>
-        <small>
+        <Detail>{text}</Detail>
+        <Detail>
           ran for {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
           {j.warning && `; ${j.warning}`}
-        </small>
+        </Detail>
       </div>
       <State of={j.status} />
     </li>

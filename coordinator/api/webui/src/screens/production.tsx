@@ -4,6 +4,7 @@ import { count, decimal } from '../lib/format'
 import { useNow, useOnce } from '../lib/live'
 import { link } from '../lib/route'
 import type { LiveReport } from '../lib/types'
+import { Clamp } from '../ui/clamp'
 import { State } from '../ui/state'
 import { LiveCurve } from './live-answers'
 import { RetrainAdvice } from './retrain-advice'
@@ -13,11 +14,11 @@ import { Answering } from './serving'
 export function Production({ models }: { models: ProductionModel[] }) {
   if (models.length > 0) {
     return (
-      <>
+      <div class="production">
         {models.map((m) => (
           <One key={m.name} model={m} />
         ))}
-      </>
+      </div>
     )
   }
   return (
@@ -35,19 +36,25 @@ export function Production({ models }: { models: ProductionModel[] }) {
 // minute is the refresh interval of the live report, which changes only when the attempt log is sealed.
 const minute = 60_000
 
-function One({ model: m }: { model: ProductionModel }) {
-  const d = m.deployment
+function useLiveReport(m: ProductionModel): LiveReport | undefined {
   const turn = Math.floor(useNow(minute) / minute)
   const query = `${m.production ? `version=${m.production}&` : ''}days=28`
-  const live = useOnce<LiveReport>(d && `${path('models', m.name, 'live')}?${query}`, turn).value
+  return useOnce<LiveReport>(m.deployment && `${path('models', m.name, 'live')}?${query}`, turn).value
+}
+
+function One({ model: m }: { model: ProductionModel }) {
+  const d = m.deployment
+  const live = useLiveReport(m)
   const name = m.production ? `${m.name}@${m.production}` : m.name
   return (
     <section aria-label={`In production: ${m.name}`}>
       <div class="title">
         <h2>
-          <span class="dim">In production</span>{' '}
-          <a href={link(['models', m.name, m.production].filter(Boolean))}>{name}</a>
-          {m.starter && ' (starter model)'}
+          <Clamp>
+            <span class="dim">In production</span>{' '}
+            <a href={link(['models', m.name, m.production].filter(Boolean))}>{name}</a>
+            {m.starter && ' (starter model)'}
+          </Clamp>
         </h2>
         {d && <State of={d.status} text={d.status === 'rolled back' ? 'restored by a rollback' : d.status} />}
         <span class="actions">
@@ -68,33 +75,43 @@ function One({ model: m }: { model: ProductionModel }) {
         </p>
       )}
       {m.production ? <RetrainAdvice model={m.name} version={m.production} /> : null}
+
+      <dl class="tiles">
+        <div>
+          <dt>Live AUC (last 28 days)</dt>
+          <dd>{decimal(live?.auc, 3)}</dd>
+        </div>
+        <div>
+          <dt>Test AUC</dt>
+          <dd>{decimal(m.auc, 3)}</dd>
+        </div>
+        <div>
+          <dt>Live calibration error</dt>
+          <dd>{decimal(live?.calibration_error, 3)}</dd>
+        </div>
+        <div>
+          <dt>Answers (last 28 days)</dt>
+          <dd>{live ? count(live.answers) : '–'}</dd>
+        </div>
+      </dl>
+      {live?.answers === 0 && (
+        <small class="dim">Live figures appear an hour after the first student answers arrive.</small>
+      )}
+    </section>
+  )
+}
+
+// LiveCharts plots a model's live performance by day. It renders nothing until two days can be compared.
+export function LiveCharts({ model: m }: { model: ProductionModel }) {
+  const live = useLiveReport(m)
+  if (!live || new Set(live.days.map((d) => d.day)).size < 2) return null
+  const title = `Live performance of ${m.name}`
+  return (
+    <section aria-label={title}>
+      <h2>{title}</h2>
       <div class="live">
-        <dl class="tiles">
-          <div>
-            <dt>Live AUC (last 28 days)</dt>
-            <dd>{decimal(live?.auc, 3)}</dd>
-          </div>
-          <div>
-            <dt>Test AUC</dt>
-            <dd>{decimal(m.auc, 3)}</dd>
-          </div>
-          <div>
-            <dt>Live calibration error</dt>
-            <dd>{decimal(live?.calibration_error, 3)}</dd>
-          </div>
-          <div>
-            <dt>Answers (last 28 days)</dt>
-            <dd>{live ? count(live.answers) : '–'}</dd>
-          </div>
-        </dl>
-        {live?.days.length ? (
-          <>
-            <LiveCurve report={live} of="auc" />
-            <LiveCurve report={live} of="calibration_error" />
-          </>
-        ) : (
-          live && <p class="dim">Charts appear an hour after the first student answers arrive.</p>
-        )}
+        <LiveCurve report={live} of="auc" />
+        <LiveCurve report={live} of="calibration_error" />
       </div>
     </section>
   )

@@ -2,6 +2,7 @@ import { duration } from '../lib/format'
 import { useLive } from '../lib/live'
 import { link } from '../lib/route'
 import type { Job } from '../lib/types'
+import { Detail, Name } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { Table } from '../ui/table'
 
@@ -30,8 +31,8 @@ export function Rounds() {
                   main: true,
                   cell: (j) => (
                     <>
-                      <a href={link(['jobs', j.id])}>{j.id}</a>
-                      <small>{j.training?.members?.map((m) => m.node).join(', ')}</small>
+                      <Name of={j.id} href={link(['jobs', j.id])} />
+                      <Detail>{j.training?.members?.map((m) => m.node).join(', ')}</Detail>
                     </>
                   ),
                 },

@@ -4,6 +4,7 @@ import { count, fileSize } from '../lib/format'
 import { useOnce, usePolled } from '../lib/live'
 import { type Artifact, byName, callPath } from '../lib/mlflow'
 import { link } from '../lib/route'
+import { Name } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
 import { FilePreview } from './run-preview'
 
@@ -89,7 +90,7 @@ function Files({ files, selected, to }: { files: Artifact[]; selected: string; t
             href={to(f.is_dir ? { folder: f.path } : { file: f.path })}
             aria-current={f.path === selected ? 'true' : undefined}
           >
-            {baseName(f.path) + (f.is_dir ? '/' : '')}
+            <Name of={baseName(f.path) + (f.is_dir ? '/' : '')} />
           </a>
           {f.file_size !== undefined && <small class="dim">{fileSize(f.file_size)}</small>}
         </li>

@@ -3,6 +3,7 @@ import { useNow, useOnce, usePolled } from '../lib/live'
 import { joinModels, type LoggedModel, type RegisteredVersion } from '../lib/logged-models'
 import { callPath, type LoggedRun } from '../lib/mlflow'
 import { link } from '../lib/route'
+import { Name } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { placeLink } from './run-artifacts'
@@ -35,7 +36,9 @@ export function LoggedModels({ run, query }: { run: LoggedRun; query: URLSearchP
           <ul class="logged-models">
             {all.map((m, k) => (
               <li key={k}>
-                <strong>{m.name}</strong>
+                <strong>
+                  <Name of={m.name} />
+                </strong>
                 {m.status === 'LOGGED_MODEL_PENDING' && <State of="pending" />}
                 {m.status === 'LOGGED_MODEL_UPLOAD_FAILED' && <State of="failed" text="upload failed" />}
                 {m.files && (

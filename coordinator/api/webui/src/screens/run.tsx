@@ -5,6 +5,7 @@ import { callPath, isSilent, type LoggedRun, type Pair, type RunInfo, runTime } 
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import { Ask } from '../ui/ask'
+import { Name } from '../ui/clamp'
 import { Copy, Loaded } from '../ui/hint'
 import { Artifacts } from './run-artifacts'
 import { Metrics } from './run-metrics'
@@ -104,9 +105,12 @@ function List({ rows }: { rows: [name: string, value: string][] }) {
   return (
     <>
       <dl class="logged">
-        {rows
-          .slice(0, mostRows)
-          .map(([name, value]) => [<dt key="name">{name}</dt>, <dd key="value">{value}</dd>])}
+        {rows.slice(0, mostRows).map(([name, value]) => [
+          <dt key="name">
+            <Name of={name} />
+          </dt>,
+          <dd key="value">{value}</dd>,
+        ])}
       </dl>
       {rows.length > mostRows && <p class="dim">and {count(rows.length - mostRows)} more</p>}
     </>

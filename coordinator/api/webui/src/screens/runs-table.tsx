@@ -19,6 +19,7 @@ import {
   type TreeRow,
   toggleInView,
 } from '../lib/run-table'
+import { Name } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { type Column, type Sorted, Table } from '../ui/table'
 import { RunState } from './run-state'
@@ -107,11 +108,11 @@ export function RunsTable({ rows, fields, query }: Props) {
       fallsFirst: false,
       // The state of an unfinished or failed run must not scroll out of view.
       cell: (r) => (
-        <Name row={r} query={query}>
+        <RunName row={r} query={query}>
           {r.run.info.status !== 'FINISHED' && !fields.includes('attributes.status') && (
             <RunState info={r.run.info} now={now} />
           )}
-        </Name>
+        </RunName>
       ),
     },
     ...fields.map((field) => columnOf(field, now)),
@@ -135,7 +136,7 @@ interface NameProps {
   children: ComponentChildren
 }
 
-function Name({ row: { run, depth }, query, children: state }: NameProps) {
+function RunName({ row: { run, depth }, query, children: state }: NameProps) {
   const { run_id: id, run_name: name, child_runs: children } = run.info
   const open = query.getAll('open').includes(id)
   const parent = depth === 0 && !isTree(query) && !query.get('parent') && parentOf(run)
@@ -161,7 +162,7 @@ function Name({ row: { run, depth }, query, children: state }: NameProps) {
       <span>
         {depth > 0 && <span class="unseen">Level {depth + 1}: </span>}
         <a class="run-link" href={runLink(run)}>
-          {name}
+          <Name of={name} />
         </a>{' '}
         <small>
           {isJob(run) && <span class="dim">{fieldValue(run, 'tags.cohort.name')} </span>}

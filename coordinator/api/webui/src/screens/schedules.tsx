@@ -5,6 +5,7 @@ import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Firing, Job, Schedule } from '../lib/types'
 import { Ask } from '../ui/ask'
+import { Clamp } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { Backfills, StartBackfill } from './backfill'
 import { RunGrid } from './run-grid'
@@ -100,8 +101,10 @@ function Odd({ firings }: { firings: Firing[] }) {
     <ul class="plain">
       {odd.map((f) => (
         <li key={f.at_ms}>
-          {moment(f.at_ms)} {f.state}
-          {f.reason && `: ${f.reason}`}
+          <Clamp>
+            {moment(f.at_ms)} {f.state}
+            {f.reason && `: ${f.reason}`}
+          </Clamp>
         </li>
       ))}
     </ul>

@@ -2,9 +2,10 @@ import { useMemo, useState } from 'preact/hooks'
 import { moment, percent, plural } from '../lib/format'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
+import { Detail } from '../ui/clamp'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
-import { calendarDay, FirstRows, SkillLabel, useSkillLabel } from './student-parts'
+import { calendarDay, FirstRows, SkillLabel, SkillName, useSkillLabel } from './student-parts'
 
 type Answer = Student['history'][number]
 
@@ -91,11 +92,11 @@ function Answers({ answers }: { answers: Answer[] }) {
           cell: (h) => (
             <>
               {skillsOf(h).map((skill) => (
-                <div key={skill} class="tagged">
-                  <SkillLabel of={skill} />
+                <div key={skill} class="tagged name-line">
+                  <SkillName of={skill} />
                 </div>
               ))}
-              <small>{h.item}</small>
+              <Detail>{h.item}</Detail>
             </>
           ),
         },

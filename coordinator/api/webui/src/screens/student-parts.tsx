@@ -7,8 +7,9 @@ import { lengths, type Period } from '../lib/period'
 import type { Skill } from '../lib/progress'
 import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
-import { SkillName, useServedModels, useSkillName } from '../lib/skill-names'
+import { useServedModels, useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
+import { breakAtUnderscores, Name } from '../ui/clamp'
 
 export const noAnswersMeans =
   'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
@@ -131,13 +132,12 @@ export function useSkillLabel(): (skill: string) => string {
 }
 
 export function SkillLabel({ of: skill }: { of: string }) {
-  const name = useSkillName()(skill)
-  return (
-    <>
-      {prefixOf(name)}
-      <SkillName of={skill} />
-    </>
-  )
+  return <>{breakAtUnderscores(useSkillLabel()(skill))}</>
+}
+
+// SkillName is a skill's label in a list.
+export function SkillName({ of: skill }: { of: string }) {
+  return <Name of={useSkillLabel()(skill)} />
 }
 
 // fewNames is the number of names to which a long list is shortened.

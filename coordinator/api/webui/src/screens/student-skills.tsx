@@ -2,9 +2,9 @@ import { count } from '../lib/format'
 import { type Progress, rightOf, type Skill, states, stuck, withState } from '../lib/progress'
 import { State } from '../ui/state'
 import { type Column, Table } from '../ui/table'
-import { calendarDay, FirstRows, SkillLabel } from './student-parts'
+import { calendarDay, FirstRows, SkillName } from './student-parts'
 
-const name: Column<Skill> = { head: 'Skill', main: true, cell: (k) => <SkillLabel of={k.name} /> }
+const name: Column<Skill> = { head: 'Skill', main: true, cell: (k) => <SkillName of={k.name} /> }
 const state: Column<Skill> = {
   head: 'Progress',
   cell: (k) => <State of={k.state} text={k.isDone && k.state === stuck ? 'done, now stuck' : k.state} />,

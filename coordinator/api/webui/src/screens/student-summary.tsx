@@ -2,6 +2,7 @@ import { plural } from '../lib/format'
 import type { Period } from '../lib/period'
 import { type Progress, rightOf, stuck, withState } from '../lib/progress'
 import type { Student } from '../lib/types'
+import { Clamp } from '../ui/clamp'
 import { calendarDay, SkillLabel, SkillList } from './student-parts'
 
 const purposes: Record<string, string> = {
@@ -43,7 +44,9 @@ export function Summary({ progress, period }: { progress: Progress; period: Peri
   return (
     <section class={helpWith.length > 0 && !period.isPast ? 'takeaway help' : 'takeaway'}>
       <h2>
-        <Verdict progress={progress} period={period} />
+        <Clamp>
+          <Verdict progress={progress} period={period} />
+        </Clamp>
       </h2>
       {current.length > 0 && (
         <p class="figures">

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Sortable, sortRows } from '../lib/sort'
+import { Name } from './clamp'
 
 export interface Column<T> {
   head: string
@@ -32,6 +33,11 @@ function idOf(c: { id?: string; head: string }): string {
 
 function kind(c: { num?: boolean; wide?: boolean; main?: boolean }): string {
   return [c.num && 'num', c.wide && 'wide', c.main && 'named'].filter(Boolean).join(' ')
+}
+
+// clampName limits a row's header to two lines. A header with markup must limit its own parts.
+function clampName(header: ComponentChildren): ComponentChildren {
+  return typeof header === 'string' ? <Name of={header} /> : header
 }
 
 export function Table<T>({ caption, columns, rows, id, shown, cards, hover, marked, presorted }: Props<T>) {
@@ -70,7 +76,7 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover, mark
             {columns.map((c) =>
               c.main ? (
                 <th key={idOf(c)} scope="row" class={kind(c)}>
-                  {c.cell(row)}
+                  {clampName(c.cell(row))}
                 </th>
               ) : (
                 <td key={idOf(c)} class={kind(c)} data-head={c.head}>
