@@ -87,7 +87,7 @@ test('a failed job is an alert that a person takes care of, and silences', async
   await page.getByRole('group', { name: 'Operators' }).locator('.badge').click()
   const alert = page.getByRole('listitem').filter({ hasText: 'firing' })
   await alert.getByRole('link', { name: 'View job' }).waitFor()
-  expect(await alert.innerText()).toMatch(/^Job markup-\w+ failed\. View job$/m)
+  expect(await alert.locator('.alert-summary').textContent()).toMatch(/^Job markup-\w+ failed\. View job$/m)
   await alert.getByRole('button', { name: 'Acknowledge' }).click()
   await alert.getByLabel('Note').fill('a wrong column')
   await alert.getByRole('dialog').getByRole('button', { name: 'Acknowledge' }).click()

@@ -116,12 +116,17 @@ describe.each([1360, 1100])('at %i px', (width) => {
     expect(new Set(ids).size).toBe(students.length)
     const headers = await grid().getByRole('button').allTextContents()
     expect(headers.sort()).toEqual(topics.map((topic) => `The …${topic}`).sort())
+    await show(`students/${students[0]}`, 'Student')
+    const names = page.getByRole('table', { name: 'Current work' }).locator('.cut')
+    const secondLines = () =>
+      names.evaluateAll((all) => all.map((e) => getComputedStyle(e, '::after').content))
+    await expect.poll(async () => new Set(await secondLines()).size).toBe(6)
   })
 
   test('the mouse and the keyboard reveal the whole text', async () => {
     await show(classHash(students), 'Class')
     for (const control of [grid().getByRole('link').first(), grid().getByRole('button').first()]) {
-      const whole = String(await control.getAttribute('aria-label'))
+      const whole = String(await control.getAttribute('aria-description'))
       expect([...students, ...skills]).toContain(whole)
       await expectWholeText(control, whole)
     }

@@ -85,7 +85,10 @@ const table = (name: string) => page.getByRole('table', { name, exact: true })
 async function expectProgress(): Promise<void> {
   await show(`${classHash(ids)}&model=units&period=all`, 'Class')
   const grid = table('Students by skill')
-  expect((await grid.getByRole('button').allInnerTexts()).sort()).toEqual([area, length, mass])
+  const headers = ['area', 'length', 'mass'].map(
+    (unit) => `convert_…${unit}_in_word_problems_with_several_steps`,
+  )
+  expect((await grid.getByRole('button').allInnerTexts()).sort()).toEqual(headers)
   expect(await grid.getByRole('row', { name: /^ada/ }).getByRole('img', { name: /^done/ }).count()).toBe(2)
   await expectReadable()
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { abbreviateHeader, abbreviateIds } from './abbreviate'
+import { abbreviateHeader, abbreviateIds, distinctPartOf } from './abbreviate'
 
 test.each([
   { ids: ['ada', 'a-name-of-20-letters'], want: ['ada', 'a-name-of-20-letters'] },
@@ -24,4 +24,10 @@ test('abbreviateHeader omits shared words only if they hide the difference', () 
     'Solve …system …elimination',
     names[2],
   ])
+})
+
+test('distinctPartOf finds a difference in the middle', () => {
+  const name = 'convert_between_the_units_of_area_in_word_problems_with_steps'
+  expect(distinctPartOf(name, [name.replace('area', 'mass')])).toBe('…area_in_word_problems_w…')
+  expect(distinctPartOf(name, ['add_fractions'])).toBeUndefined()
 })

@@ -49,3 +49,11 @@ export function abbreviateHeader(name: string, peers: string[]): string {
   if (differsEarly) return name
   return elideParts(words, (k) => k === 0 || k >= last || differences.includes(k))
 }
+
+// distinctPartOf returns the words that tell a name from its peers, unless its beginning already does.
+export function distinctPartOf(name: string, peers: string[]): string | undefined {
+  const abbreviated = abbreviateHeader(name, peers)
+  if (abbreviated === name) return undefined
+  const letters = [...abbreviated.slice(abbreviated.lastIndexOf('…'))]
+  return elideParts(letters, (k) => k < maxHeaderLength)
+}

@@ -1,5 +1,6 @@
 import { count, decimal } from '../lib/format'
 import type { AnswerGroups, GroupMeasures } from '../lib/types'
+import { Detail } from '../ui/clamp'
 import { Table } from '../ui/table'
 
 // meanings explains the group names that are not self-explanatory.
@@ -50,7 +51,7 @@ function GroupTable({ of, head, groups }: { of: string; head: string; groups: Gr
             cell: (g) => (
               <>
                 {g.name}
-                {meanings[g.name] && <small>{meanings[g.name]}</small>}
+                {meanings[g.name] && <Detail>{meanings[g.name]}</Detail>}
               </>
             ),
           },

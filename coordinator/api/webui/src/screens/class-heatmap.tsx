@@ -106,12 +106,13 @@ function Cells({ students, skills, linkTo }: { students: ClassStudent[]; skills:
   const [by, setBy] = useState('')
   const labelOf = useSkillLabel()
   const labels = skills.map(labelOf)
+  const isLong = (skill: string) => labelOf(skill).length > maxHeaderLength
   const head = (skill: string, column: number) => (
     <th key={skill} scope="col" aria-sort={skill === by ? 'ascending' : undefined}>
       <button
         type="button"
-        class={labelOf(skill).length > maxHeaderLength ? 'sort long' : 'sort'}
-        aria-label={labelOf(skill)}
+        class={isLong(skill) ? 'sort long' : 'sort'}
+        aria-description={isLong(skill) ? labelOf(skill) : undefined}
         tabIndex={column === 0 ? 0 : -1}
         onKeyDown={focusNeighbour}
         onClick={() => setBy(skill === by ? '' : skill)}

@@ -32,7 +32,7 @@ export function HelpToday({ grid, isPast, linkTo, shortId }: HelpProps) {
   const total = plural(grid.students.length + grid.absent.length, 'student')
   const columns: Column<Progress>[] = [
     { head: 'Student', main: true, cell: (s) => linkTo(s.student) },
-    { head: 'Help with', cell: (s) => <MainTrouble of={s} /> },
+    { head: 'Help with', cell: (s) => <MainTrouble of={s} peers={grid.skills.map((k) => k.name)} /> },
     { head: 'Lately, on all skills', num: true, wide: true, cell: (s) => `${rightOf(s.latest)} correct` },
   ]
   return (
@@ -55,13 +55,13 @@ export function HelpToday({ grid, isPast, linkTo, shortId }: HelpProps) {
   )
 }
 
-function MainTrouble({ of: { helpWith } }: { of: Progress }) {
+function MainTrouble({ of: { helpWith }, peers }: { of: Progress; peers: string[] }) {
   const [first, ...others] = helpWith
   if (!first) return null
   return (
     <div class="trouble">
       <strong>
-        <SkillName of={first.name} />
+        <SkillName of={first.name} peers={peers} />
       </strong>{' '}
       <span class="dim">
         ({rightOf(first.period)} correct){others.length > 0 && ` and ${count(others.length)} more`}
@@ -87,7 +87,7 @@ export function TeachAgain({ skills, shortId }: { skills: ClassSkill[]; shortId:
   const entry = (k: ClassSkill) => (
     <li key={k.name} class="trouble">
       <strong>
-        <SkillName of={k.name} />
+        <SkillName of={k.name} peers={skills.map((each) => each.name)} />
       </strong>{' '}
       <span class="dim">({rightOf(k.period)} answers correct)</span>
       <p>{describeGroup(k, shortId)}</p>

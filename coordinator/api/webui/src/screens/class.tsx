@@ -118,7 +118,11 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
   const studentQuery = `?${query}&end=${period.endMs}`
   const shortId = abbreviateIds(all.map((s) => s.student))
   const linkTo = (id: string) => (
-    <a class="student" href={link(['students', id]) + studentQuery} aria-label={id}>
+    <a
+      class="student"
+      href={link(['students', id]) + studentQuery}
+      aria-description={shortId(id) === id ? undefined : id}
+    >
       <Clamp whole={id}>{shortId(id)}</Clamp>
     </a>
   )

@@ -64,6 +64,7 @@ export function History({ student: s }: { student: Student }) {
 }
 
 function Answers({ answers }: { answers: Answer[] }) {
+  const peers = [...new Set(answers.flatMap(skillsOf))]
   const chance = { head: 'Predicted chance', num: true, cell: (h: Answer) => percent(h.p) }
   const time = { head: 'Time', num: true, wide: true, cell: (h: Answer) => moment(timeOf(h)) }
   return (
@@ -93,7 +94,7 @@ function Answers({ answers }: { answers: Answer[] }) {
             <>
               {skillsOf(h).map((skill) => (
                 <div key={skill} class="tagged name-line">
-                  <SkillName of={skill} />
+                  <SkillName of={skill} peers={peers} />
                 </div>
               ))}
               <Detail>{h.item}</Detail>

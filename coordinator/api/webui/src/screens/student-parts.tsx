@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { distinctPartOf } from '../lib/abbreviate'
 import { count, moment } from '../lib/format'
 import { lengths, type Period } from '../lib/period'
 import type { Skill } from '../lib/progress'
@@ -9,7 +10,7 @@ import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
 import { useServedModels, useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
-import { breakAtUnderscores, Name } from '../ui/clamp'
+import { breakAtUnderscores, Clamp } from '../ui/clamp'
 
 export const noAnswersMeans =
   'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
@@ -135,9 +136,14 @@ export function SkillLabel({ of: skill }: { of: string }) {
   return <>{breakAtUnderscores(useSkillLabel()(skill))}</>
 }
 
-// SkillName is a skill's label in a list.
-export function SkillName({ of: skill }: { of: string }) {
-  return <Name of={useSkillLabel()(skill)} />
+// SkillName is a skill's label in a list. If it is cut, its second line shows how it differs from its peers.
+export function SkillName({ of: skill, peers }: { of: string; peers: string[] }) {
+  const labelOf = useSkillLabel()
+  return (
+    <Clamp end={distinctPartOf(labelOf(skill), peers.map(labelOf))}>
+      <SkillLabel of={skill} />
+    </Clamp>
+  )
 }
 
 // fewNames is the number of names to which a long list is shortened.

@@ -4,7 +4,6 @@ import { State } from '../ui/state'
 import { type Column, Table } from '../ui/table'
 import { calendarDay, FirstRows, SkillName } from './student-parts'
 
-const name: Column<Skill> = { head: 'Skill', main: true, cell: (k) => <SkillName of={k.name} /> }
 const state: Column<Skill> = {
   head: 'Progress',
   cell: (k) => <State of={k.state} text={k.isDone && k.state === stuck ? 'done, now stuck' : k.state} />,
@@ -46,6 +45,12 @@ export function EarlierWork({ progress }: { progress: Progress }) {
 
 function Skills({ title, skills, counts }: { title: string; skills: Skill[]; counts: Column<Skill>[] }) {
   if (skills.length === 0) return null
+  const peers = skills.map((k) => k.name)
+  const name: Column<Skill> = {
+    head: 'Skill',
+    main: true,
+    cell: (k) => <SkillName of={k.name} peers={peers} />,
+  }
   const columns = [name, state, ...counts]
   if (skills.some((k) => k.retries > 0)) columns.push(retries)
   if (skills.some((k) => k.lastUs)) columns.push(lastDay)
