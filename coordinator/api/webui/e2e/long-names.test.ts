@@ -12,7 +12,8 @@ import { classHash, topics, writeSchoolLog } from './school'
 const height = 900
 const model = 'mathematics-of-the-northern-school-district'
 const sentence =
-  'The student reads a word problem, chooses a suitable method, explains every step to a partner, and checks the result against an estimate, in the unit on'
+  'The student reads a word problem, chooses a suitable method, explains every step to a partner, ' +
+  'and checks the result against an estimate, in the unit on'
 const skills = topics.map((topic) => `${sentence} ${topic}`)
 const students = ['anna', 'bert', 'cleo', 'dora'].map((name) => `northern-district-${name}-2027@example.org`)
 const date = /\d{4}-\d\d-\d\d/

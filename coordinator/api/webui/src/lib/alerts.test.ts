@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { linkOfAlert, summarizeAlert, withoutCommands } from './alerts'
+import { isAboutJobs, linkOfAlert, summarizeAlert, withoutCommands } from './alerts'
 
 const keys = '4 items of model m probably have a wrong answer key: a, b, c, d. Run "cohort model items m"'
 
@@ -35,4 +35,10 @@ test('a reason ends before its commands', () => {
     'drift: 0.5 is high',
   )
   expect(withoutCommands('no column; check it')).toBe('no column; check it')
+})
+
+test('isAboutJobs recognizes a job by its label or by the text', () => {
+  expect(isAboutJobs({ text: 'job a-1 failed: no data', labels: {} })).toBe(true)
+  expect(isAboutJobs({ text: 'the data has drifted', labels: { run: 'a-1' } })).toBe(true)
+  expect(isAboutJobs({ text: 'worker w1 is down', labels: { worker: 'w1' } })).toBe(false)
 })
