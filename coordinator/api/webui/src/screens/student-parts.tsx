@@ -2,13 +2,15 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { distinctPartOf } from '../lib/abbreviate'
 import { count, moment } from '../lib/format'
 import { lengths, type Period } from '../lib/period'
 import type { Skill } from '../lib/progress'
 import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
-import { SkillName, useServedModels, useSkillName } from '../lib/skill-names'
+import { useServedModels, useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
+import { breakAtUnderscores, Clamp } from '../ui/clamp'
 
 export const noAnswersMeans =
   'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
@@ -131,12 +133,16 @@ export function useSkillLabel(): (skill: string) => string {
 }
 
 export function SkillLabel({ of: skill }: { of: string }) {
-  const name = useSkillName()(skill)
+  return <>{breakAtUnderscores(useSkillLabel()(skill))}</>
+}
+
+// SkillName is a skill's label in a list. If it is cut, its second line shows how it differs from its peers.
+export function SkillName({ of: skill, peers }: { of: string; peers: string[] }) {
+  const labelOf = useSkillLabel()
   return (
-    <>
-      {prefixOf(name)}
-      <SkillName of={skill} />
-    </>
+    <Clamp end={distinctPartOf(labelOf(skill), peers.map(labelOf))}>
+      <SkillLabel of={skill} />
+    </Clamp>
   )
 }
 
