@@ -114,6 +114,8 @@ type GatewayReport struct {
 	// Slow has the recently measured replicas, by address. The value is true for a replica that has been much slower than
 	// the other replicas of its version for a while.
 	Slow map[string]bool `json:"slow,omitempty"`
+	// Traffic has the requests for the leader's traffic history. It is absent if the gateway runs an older release.
+	Traffic *RecentTraffic `json:"traffic,omitempty"`
 }
 
 // GatewayStatus is the status of a gateway.

@@ -8,6 +8,7 @@ import (
 // HTTP routes for deployments:
 //
 //	GET  /v1/deployments, /v1/deployments/{model}       []DeploymentView, DeploymentView
+//	GET  /v1/deployments/{model}/history                  TrafficHistory
 //	POST /v1/deployments/{model}/start    DeployRequest   Outcome
 //	POST /v1/deployments/{model}/promote  TrafficRequest  Outcome (all traffic to Next now)
 //	POST /v1/deployments/{model}/rollback TrafficRequest  Outcome

@@ -89,7 +89,9 @@ type Gateway struct {
 	requestCount atomic.Uint64 // counts proxied requests; a hash of the count picks each request's version and breaks ties between replicas
 	lastContact  atomic.Int64  // when a leader was last known, Unix nanoseconds
 	meters       meters
+	unrouted     meters // requests that found no replica; see countUnrouted
 	reports      reports
+	traffic      trafficHistory
 	metrics      *metrics
 	suspects     *suspects
 	shadows      shadows
@@ -117,6 +119,7 @@ func New(c Config) *Gateway {
 		transport:   transport,
 		maxResponse: maxResponse,
 		meters:      meters{byVersion: map[version]*meter{}},
+		unrouted:    meters{byVersion: map[version]*meter{}},
 		reports:     reports{byGateway: map[string]report{}},
 		metrics:     newMetrics(),
 		suspects:    newSuspects(),
@@ -137,12 +140,13 @@ func (g *Gateway) Close() {
 }
 
 // Run runs the gateway's background tasks until ctx ends. They update the routing table, check for a leader, report
-// live statistics, close idle streams, probe suspect replicas and run shadow comparisons.
+// live statistics, record the traffic history, close idle streams, probe suspect replicas and run shadow comparisons.
 func (g *Gateway) Run(ctx context.Context) {
 	loops := []func(context.Context){
 		g.followState,
 		func(ctx context.Context) { g.repeat(ctx, contactInterval, g.checkContact) },
 		func(ctx context.Context) { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) },
+		func(ctx context.Context) { g.repeat(ctx, reportInterval, g.recordTraffic) },
 		func(ctx context.Context) { g.repeat(ctx, idleTime, func() { g.streams.closeIdle(idleTime) }) },
 		g.followSuspects,
 		g.runShadows,

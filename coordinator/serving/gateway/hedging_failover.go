@@ -151,12 +151,14 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 
 		foundNoReplica := len(s.tried) == 0 && len(s.inFlight) == 0 && s.lastErr == nil
 		if foundNoReplica && !s.g.justLostLastReplica(s.name, s.retryLimit) {
+			s.countUnrouted()
 			return nil, nil, errNoReplica
 		}
 		if len(s.inFlight) == 0 && s.isTimeOver() {
 			for _, r := range s.candidates() {
 				s.markFailed(r.version)
 			}
+			s.countUnrouted()
 			return nil, nil, cmp.Or(s.lastErr, errNoReplica)
 		}
 
@@ -168,6 +170,7 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 			return s.finishWith(result)
 		}
 		if err := s.fatalError(ctx); err != nil {
+			s.countUnrouted()
 			return nil, nil, err
 		}
 		clear(s.tried)

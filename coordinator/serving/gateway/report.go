@@ -91,15 +91,17 @@ func (g *Gateway) Live(model string) map[int]wire.LiveStats {
 // failed report is not retried.
 func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
 	windows := g.meters.windows(time.Now(), "") // must run on the leader too, because it removes old meters
+	unrouted := g.unrouted.windows(time.Now(), "")
 	leaderURL := g.LeaderURL()
 	_, isLeader := g.Serving() //nolint:contextcheck // the leadership context is not needed
-	isEmpty := len(windows) == 0 && len(silent) == 0
+	isEmpty := len(windows) == 0 && len(unrouted) == 0 && len(silent) == 0
 	if isLeader || leaderURL == "" || isEmpty {
 		return
 	}
 
 	slow := g.table.Load().slowVerdicts(time.Now())
-	text, err := json.Marshal(wire.GatewayReport{Gateway: g.ID, Models: windows, Silent: silent, Slow: slow})
+	traffic := g.recentTraffic(time.Now())
+	text, err := json.Marshal(wire.GatewayReport{Gateway: g.ID, Models: windows, Silent: silent, Slow: slow, Traffic: traffic})
 	if err != nil {
 		g.Logger.Error("live statistics could not be encoded", "error", err)
 		return
@@ -131,6 +133,7 @@ func (g *Gateway) receiveReport(w http.ResponseWriter, r *http.Request) error {
 		return invalidRequest("the body is not a gateway report")
 	}
 	g.reports.store(received)
+	g.traffic.addReport(time.Now(), received)
 	for _, addr := range received.Silent {
 		g.suspects.add(addr)
 	}

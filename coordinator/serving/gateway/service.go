@@ -33,6 +33,8 @@ func (g *Gateway) scoringRoutes() []route.Route {
 		route.Anywhere("/version", route.Anyone, route.Raw(nil, route.Text, g.health), "Get the cohort release of the serving replica", route.Model),
 		route.Anywhere("GET /v1/gateway/status", route.Readers, route.Raw(nil, wire.GatewayStatus{}, g.status),
 			"Get the status of this coordinator's gateway"),
+		route.OnLeader("GET /v1/deployments/{model}/history", route.Readers, route.NoBody(g.showTraffic),
+			"Get a model's requests, errors, latency and traffic splits in the last hour"),
 		route.OnLeader("POST /v1/gateway/stats", route.Coordinator, route.Raw(wire.GatewayReport{}, nil, g.receiveReport),
 			"Report a gateway's statistics to the leader"),
 	}
