@@ -151,6 +151,19 @@ test("a job's trials are a table, and its gates do not push the AUCs off the scr
     .reverse()
   const cells = page.getByRole('table', { name: 'Trials' }).locator('[data-head="Validation AUC"]')
   await expect.poll(() => cells.allTextContents()).toEqual(aucs)
+  const best = page.getByRole('region', { name: 'Best trial' })
+  const rate = await page.locator('[data-head="train.lr"]').first().textContent()
+  expect(await best.getByRole('definition').allTextContents()).toEqual([aucs[0], rate])
+  await best
+    .getByRole('img', { name: /by train\.lr/ })
+    .getByText(`best: ${rate}`)
+    .waitFor()
+  expect(
+    await best
+      .getByRole('img', { name: /by trial/ })
+      .locator('circle')
+      .count(),
+  ).toBe(2)
   await expectAccessible(page)
 
   await page.goto(`${cluster.url}/#/compare?run=${job}&run=${ranked[0]?.id}`)
@@ -161,6 +174,18 @@ test("a job's trials are a table, and its gates do not push the AUCs off the scr
   expect((await effects.allTextContents()).join()).not.toContain('gates.')
   const auc = await page.getByRole('columnheader', { name: /^Test AUC vs/ }).boundingBox()
   expect((auc?.x ?? 1440) + (auc?.width ?? 0)).toBeLessThan(1440)
+})
+
+test('no run is the best if the runs were tested on different answers', async () => {
+  const file = JSON.parse(cluster.run('job', 'status', '-o', 'json', 'winner')).spec
+  const other = cluster.submit(file.replace(/test: [\d.]+/, 'test: 0.35'))
+  cluster.run('job', 'wait', other)
+  await page.goto(`${cluster.url}/#/compare?job=${other}&job=${ranked[0]?.id}&job=${ranked[1]?.id}`)
+  await page.getByRole('heading', { name: 'No best run' }).waitFor()
+  await rows().getByText('tested on different answers', { exact: true }).first().waitFor()
+  expect(await page.getByText(/best validation AUC|Best run by/).count()).toBe(0)
+  await page.getByRole('link', { name: /^Compare the 2 runs/ }).click()
+  await page.getByRole('region', { name: 'Best run' }).getByRole('link', { name: 'winner' }).waitFor()
 })
 
 test("a job is compared with a client's run", async () => {

@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -36,13 +37,17 @@ async function confirm(name: string, label: string, fields: Record<string, strin
   await dialog.getByRole('button', { name: label }).click()
 }
 
-test('the example request names its model, and the table fits a small laptop', async () => {
+test('the example request gets a prediction and records nothing, and the table fits a small laptop', async () => {
   const laptop = await browser.newPage({ viewport: { width: 1100, height: 800 } })
   await laptop.goto(`${cluster.url}/#/serving`)
-  await laptop.getByText(`/attempts?model=${model}'`).waitFor()
+  const command = await laptop.getByText(`/new-student?model=${model}'`).innerText()
   const table = laptop.getByRole('region', { name: `Versions of ${model}` })
   expect(await table.evaluate((e) => e.scrollWidth - e.clientWidth)).toBe(0)
   await laptop.close()
+  const response = JSON.parse(execSync(command, { encoding: 'utf8', stdio: 'pipe' }))
+  expect(Object.keys(response.p)).toHaveLength(8)
+  const { students } = await (await fetch(`${cluster.url}/v1/students`)).json()
+  expect(students).toEqual([])
 })
 
 test('a canary gets its next step, and is rolled back', async () => {
@@ -80,6 +85,17 @@ test('a version shows how it has predicted live answers', async () => {
   await show(`models/${model}/1`, `${model}@1`)
   await page.getByText('AUC on 57 answers').waitFor() // a student's first answer is not predicted
   await page.getByRole('table', { name: 'Live answers by earlier answers' }).waitFor()
+  await expectAccessible(page)
+})
+
+test('the traffic is charted, with the steps of rollouts', async () => {
+  await show('serving', 'Serving')
+  const chartsAfterRequest = async () => {
+    await sendAnswers(cluster, ['bob'], 1) // the history starts only with the leader's first complete interval
+    return page.getByRole('img', { name: /^(Requests per|Errors per|p99 latency)/ }).count()
+  }
+  await expect.poll(chartsAfterRequest, { interval: 1_000 }).toBe(3)
+  await page.getByText(/^Rollout steps .*@1: 100 % at \d\d:\d\d$/).waitFor()
   await expectAccessible(page)
 })
 

@@ -3,6 +3,7 @@ import {
   arrangeSettings,
   csvOf,
   effectsOf,
+  haveDifferentTests,
   order,
   pointsOf,
   quote,
@@ -108,4 +109,16 @@ test('effects use the effective settings that apply to both runs', () => {
     ],
   })
   expect(effectsOf(c).map((e) => e.values.map(([value]) => value))).toEqual([['rekt', 'dkt']])
+})
+
+test.each([
+  { answers: 100, reason: '', want: false },
+  { answers: 100, reason: 'tested on different answers', want: true },
+  { answers: 100, reason: 'no test predictions are stored', want: false },
+  { answers: 120, reason: 'no test predictions are stored', want: true },
+])('tests on 100 and $answers answers with the reason $reason differ: $want', ({ answers, reason, want }) => {
+  const measures = { auc: 0.9, accuracy: 1, f1: 1, log_loss: 1, calibration_error: 1 }
+  const first = { ...run('a'), test: { ...measures, answers: 100 } }
+  const second = { ...run('b'), test: { ...measures, answers } }
+  expect(haveDifferentTests([first, second, run('untested')], [{ job: 'b', reason }])).toBe(want)
 })

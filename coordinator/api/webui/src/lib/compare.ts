@@ -1,6 +1,6 @@
 // Ranks and formats the API's comparison of jobs for the Compare screen and its CSV export.
 
-import type { Interval } from './findings'
+import type { Interval, TestDifference } from './findings'
 import type { Sortable } from './sort'
 import type { ComparedRun, Comparison, EpochMeasure, Value } from './types'
 
@@ -13,6 +13,11 @@ export function textOf(v: Value | undefined): string {
 // settingLabel formats a setting's value for display. It rounds fractions, but not integers such as seeds.
 export function settingLabel(v: Value | undefined): string {
   return typeof v === 'number' && !Number.isInteger(v) ? String(Number(v.toPrecision(4))) : textOf(v) || 'n/a'
+}
+
+// settingTitle returns the heading of a setting. It spells out the abbreviation of the learning rate.
+export function settingTitle(key: string): string {
+  return key === 'train.lr' ? 'Learning rate (train.lr)' : key
 }
 
 // withEffectiveSettings returns the comparison with the settings that the runs used. A leader of an earlier
@@ -53,6 +58,13 @@ export function isFinished(run: ComparedRun | undefined): boolean {
 // verdictOf interprets the confidence interval of the difference between a run and the best run.
 export function verdictOf(d: Interval): 'worse' | 'better' | 'not significant' {
   return d.high < 0 ? 'worse' : d.low > 0 ? 'better' : 'not significant'
+}
+
+// haveDifferentTests reports whether some runs were tested on other answers than the rest. The number of answers shows
+// this even if the coordinator cannot compare the predictions.
+export function haveDifferentTests(runs: ComparedRun[], differences: TestDifference[]): boolean {
+  const sizes = new Set(runs.flatMap((r) => r.test?.answers ?? []))
+  return sizes.size > 1 || differences.some((d) => d.reason === 'tested on different answers')
 }
 
 // Effect lists each value of a setting with the best validation AUC that a finished run reached with that

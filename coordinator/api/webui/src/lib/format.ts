@@ -45,6 +45,11 @@ export function moment(ms: number, zone?: string): string {
   return ms ? new Date(ms).toLocaleString('sv-SE', zone ? { timeZone: zone } : {}) : '–'
 }
 
+// clockTime formats a time as "14:05", in the browser's zone.
+export function clockTime(ms: number): string {
+  return moment(ms).slice(11, 16)
+}
+
 // calendarTime formats a time as "Mon 21 Dec, 03:00".
 export function calendarTime(ms: number, zone?: string): string {
   const day = new Intl.DateTimeFormat('en-GB', {

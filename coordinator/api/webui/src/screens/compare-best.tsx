@@ -1,13 +1,22 @@
-import { type Effect, effectsOf, isFinished, verdictOf } from '../lib/compare'
+import {
+  type Effect,
+  effectsOf,
+  isFinished,
+  settingLabel,
+  settingTitle,
+  textOf,
+  verdictOf,
+} from '../lib/compare'
 import { decimal, plural } from '../lib/format'
 import { link } from '../lib/route'
-import type { Comparison } from '../lib/types'
+import type { ComparedRun, Comparison } from '../lib/types'
 import { Bar } from '../ui/bar'
 import type { Row } from './compare-table'
 import { nicknameOf } from './marks'
 
 const mostEffects = 4
 const mostValues = 5
+const maxGroups = 5
 
 // Best shows the best run, whether its lead is significant, and which settings have the largest effect.
 export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
@@ -19,6 +28,8 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
   const verdicts = others.flatMap((r) => (r.difference?.interval ? [verdictOf(r.difference.interval)] : []))
   const count = (verdict: string) => verdicts.filter((v) => v === verdict).length
   const unknown = others.filter((r) => r.run.test && r.difference?.reason).length
+  const effects = effectsOf(c)
+  const chosen = effects.slice(0, 2).flatMap((e) => c.settings.filter((s) => s.key === e.key))
   const sentences = [
     count('worse') > 0 &&
       `On held-out answers it is significantly better than ${plural(count('worse'), 'run')}.`,
@@ -34,7 +45,7 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
         <span class="dim">Best run by validation AUC:</span>{' '}
         <a href={link(['jobs', best.run.id])}>{nicknameOf(best.run)}</a>
       </h2>
-      <dl class="tiles">
+      <dl class="tiles in-a-row">
         <div>
           <dt>Validation AUC</dt>
           <dd>{decimal(best.run.best.valid_auc)}</dd>
@@ -43,9 +54,45 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
           <dt>Test AUC</dt>
           <dd>{decimal(best.run.test?.auc)}</dd>
         </div>
+        {chosen.map(({ key, values }) => (
+          <div key={key}>
+            <dt>{settingTitle(key)}</dt>
+            <dd class="setting" title={textOf(values[best.k])}>
+              {settingLabel(values[best.k])}
+            </dd>
+          </div>
+        ))}
       </dl>
       <p role="status">{sentences.filter(Boolean).join(' ')}</p>
-      <Effects of={effectsOf(c)} />
+      <Effects of={effects} />
+    </section>
+  )
+}
+
+// NoBest replaces Best if the runs were tested on different answers. It links to the runs that are probably comparable.
+export function NoBest({ runs }: { runs: ComparedRun[] }) {
+  const tested = runs.filter((r) => r.test).sort((a, b) => b.submitted_ms - a.submitted_ms)
+  const groups = [...new Set(tested.map((r) => r.test?.answers ?? 0))]
+    .map((answers) => ({
+      answers,
+      jobs: tested.filter((r) => r.test?.answers === answers).map((r) => ['job', r.id]),
+    }))
+    .filter(({ jobs }) => jobs.length > 1 && jobs.length < tested.length)
+  return (
+    <section>
+      <h2>No best run</h2>
+      <p class="note wait">
+        These runs were tested on different answers, so a higher AUC does not mean a better model.
+      </p>
+      {groups.slice(0, maxGroups).map(({ answers, jobs }) => (
+        <a key={answers} href={`#/compare?${new URLSearchParams(jobs)}`}>
+          Compare the {jobs.length} runs that were tested on {plural(answers, 'answer')}
+        </a>
+      ))}
+      <p>
+        A pipeline's gates compare each new version with production on the same answers. See the version under{' '}
+        <a href="#/models">Models</a>.
+      </p>
     </section>
   )
 }

@@ -27,12 +27,13 @@ export interface Row {
 interface Props {
   settings: ArrangedSettings
   rows: Row[] // best first
+  hasBest: boolean // if false, the first row is only the reference for the differences
   lit: string | undefined
   light: (id: string | undefined) => void
 }
 
 // RunTable shows one row per run, with its name, the settings that differ and its metrics.
-export function RunTable({ settings, rows, lit, light }: Props) {
+export function RunTable({ settings, rows, hasBest, lit, light }: Props) {
   const bounds = rows.flatMap(({ difference: d }) => (d?.interval ? [d.interval.low, d.interval.high] : []))
   const range: [number, number] = [Math.min(0, ...bounds), Math.max(0, ...bounds)]
   const measure = (
@@ -51,9 +52,9 @@ export function RunTable({ settings, rows, lit, light }: Props) {
     measure('Validation AUC', (run) => run.best?.valid_auc),
     measure('Test AUC', (run) => run.test?.auc),
     {
-      head: 'Test AUC vs. best run (95 % CI)',
+      head: `Test AUC vs. ${hasBest ? 'best' : 'first'} run (95 % CI)`,
       num: true,
-      cell: (r) => <Difference row={r} best={r === rows[0]} range={range} />,
+      cell: (r) => <Difference row={r} best={hasBest && r === rows[0]} range={range} />,
       sort: (r) => (r === rows[0] ? 0 : r.difference?.interval?.difference),
     },
     measure('Selected epoch', (run) => run.best?.epoch, 0),

@@ -3,6 +3,7 @@ import { withBody } from '../lib/api'
 import {
   arrangeSettings,
   csvOf,
+  haveDifferentTests,
   isFinished,
   type Metric,
   metrics,
@@ -21,7 +22,7 @@ import { save } from '../lib/save'
 import type { ComparedRun, Comparison, Job } from '../lib/types'
 import { Curve, lineColor, lineColors } from '../ui/curve'
 import { Copy, Hint, Loaded } from '../ui/hint'
-import { Best } from './compare-best'
+import { Best, NoBest } from './compare-best'
 import { LoggedComparison } from './compare-logged'
 import { type Row, RunTable } from './compare-table'
 import { nicknameOf } from './marks'
@@ -156,10 +157,14 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
     const color = rank < coloredRuns || c.runs.length <= lineColors ? lineColor(rank) : undefined
     return run ? [{ k, run, color, difference: differences.value?.find((d) => d.job === run.id) }] : []
   })
+  const isMixed = haveDifferentTests(c.runs, differences.value ?? [])
+  const hasBest = !isMixed && (differences.value ?? differences.error) !== undefined
   return (
     <>
       <div class="lead">
-        <Best of={effective} rows={rows} />
+        {hasBest && <Best of={effective} rows={rows} />}
+        {isMixed && <NoBest runs={c.runs} />}
+        {!hasBest && !isMixed && <p class="dim">Loading…</p>}
         <Curves
           rows={rows}
           metric={metrics.find((m) => m.key === query.get('metric'))}
@@ -169,7 +174,9 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
       </div>
       <section class="runs">
         <div class="title">
-          <h2>{plural(c.runs.length, 'run')}, ranked by validation AUC</h2>
+          <h2>
+            {plural(c.runs.length, 'run')}, {isMixed ? 'sorted' : 'ranked'} by validation AUC
+          </h2>
           <span class="actions">
             <Copy text={location.href} label="Copy link" />
             <button
@@ -183,11 +190,17 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
         {differences.error && differences.error.code !== 'not_found' && (
           <p class="fault">{differences.error.message}</p>
         )}
-        <RunTable settings={arrangeSettings(effective)} rows={rows} lit={lit} light={setLit} />
+        <RunTable
+          settings={arrangeSettings(effective)}
+          rows={rows}
+          hasBest={hasBest}
+          lit={lit}
+          light={setLit}
+        />
         <p class="dim">
-          The best run is chosen on the validation set, so the test AUC remains unbiased. The confidence
-          intervals (CI) cover the sampling of held-out students, but not the variation between training
-          seeds.
+          {hasBest && 'The best run is chosen on the validation set, so the test AUC remains unbiased. '}The
+          confidence intervals (CI) cover the sampling of held-out students, but not the variation between
+          training seeds.
         </p>
       </section>
     </>
@@ -201,7 +214,8 @@ const coloredRuns = 3
 function useDifferences(ranked: ComparedRun[]): Live<TestDifference[]> {
   const tested = ranked[0]?.test ? ranked.filter((r) => r.test) : []
   const query = new URLSearchParams(tested.map((r) => ['job', r.id]))
-  return useOnce<TestDifference[]>(tested.length > 1 ? `/v1/compare/differences?${query}` : undefined)
+  const live = useOnce<TestDifference[]>(tested.length > 1 ? `/v1/compare/differences?${query}` : undefined)
+  return tested.length > 1 ? live : { value: [] }
 }
 
 interface CurvesProps {

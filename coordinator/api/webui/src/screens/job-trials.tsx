@@ -1,28 +1,19 @@
 import { path } from '../lib/api'
 import { sortableOf, textOf } from '../lib/compare'
-import { decimal, duration, percent, significant } from '../lib/format'
+import { decimal, duration, percent } from '../lib/format'
 import { useLive } from '../lib/live'
 import { sortRows } from '../lib/sort'
-import type { Status, Value } from '../lib/types'
+import { paramLabel, searchedKeys, type Trial } from '../lib/trials'
+import type { Status } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
 import { type Column, Table } from '../ui/table'
+import { TrialPlots } from './trial-plots'
 
-// Trial and Study have the fields of wire.TrialView and wire.StudyView that the table uses.
-interface Trial {
-  number: number
-  status: Status
-  reason: string
-  epochs: number
-  value: number | null
-  params: Record<string, Value> | null
-  best?: boolean
-  started_ms: number
-  ended_ms: number
-}
-
+// Study has the fields of wire.StudyView that the screen uses.
 interface Study {
+  status: Status
   sampler: string
   trials: number
   ended: number
@@ -31,34 +22,36 @@ interface Study {
   table?: Trial[]
 }
 
-// Trials lists the trials of a job's hyperparameter search, with the best trial first.
+// Trials plots and lists the trials of a job's hyperparameter search, with the best trial first.
 export function Trials({ job }: { job: string }) {
   const study = useLive<Study>(path('studies', job))
   return (
     <Loaded live={study}>
       {(s) => (
-        <section class="runs run-table">
-          <h2>Hyperparameter search</h2>
-          <p class="dim">
-            {s.ended} of {s.trials} trials have ended, and {s.failed} failed. Sampler: {s.sampler}.
-          </p>
-          <Scroll label="Trials">
-            <Table
-              caption="Trials"
-              id={(t) => t.number}
-              rows={sortRows(s.table ?? [], (t) => (t.best ? Infinity : (t.value ?? undefined)), true)}
-              columns={columnsOf(s)}
-            />
-          </Scroll>
-        </section>
+        <>
+          <TrialPlots trials={s.table ?? []} isFinal={s.status === 'done'} />
+          <section class="runs run-table">
+            <h2>Hyperparameter search</h2>
+            <p class="dim">
+              {s.ended} of {s.trials} trials have ended, and {s.failed} failed. Sampler: {s.sampler}.
+            </p>
+            <Scroll label="Trials">
+              <Table
+                caption="Trials"
+                id={(t) => t.number}
+                rows={sortRows(s.table ?? [], (t) => (t.best ? Infinity : (t.value ?? undefined)), true)}
+                columns={columnsOf(s)}
+              />
+            </Scroll>
+          </section>
+        </>
       )}
     </Loaded>
   )
 }
 
 function columnsOf({ table = [], importance }: Study): Column<Trial>[] {
-  const keys = [...new Set(table.flatMap((t) => Object.keys(t.params ?? {})))].sort()
-  const text = (v: Value | undefined) => (typeof v === 'number' ? significant(v) : textOf(v) || '–')
+  const keys = searchedKeys(table)
   const took = (t: Trial) => (t.started_ms && t.ended_ms ? t.ended_ms - t.started_ms : undefined)
   return [
     {
@@ -76,7 +69,7 @@ function columnsOf({ table = [], importance }: Study): Column<Trial>[] {
       head: key,
       group: importance?.[key] === undefined ? undefined : `importance ${percent(importance[key])}`,
       num: true,
-      cell: (t: Trial) => <span title={textOf(t.params?.[key])}>{text(t.params?.[key])}</span>,
+      cell: (t: Trial) => <span title={textOf(t.params?.[key])}>{paramLabel(t, key) ?? '–'}</span>,
       sort: (t: Trial) => sortableOf(t.params?.[key]),
     })),
     { head: 'Epochs', num: true, cell: (t) => t.epochs, sort: (t) => t.epochs },

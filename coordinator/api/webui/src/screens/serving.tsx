@@ -1,4 +1,4 @@
-import { attemptCommand } from '../lib/command'
+import { predictionCommand } from '../lib/command'
 import { count, decimal, duration, fromNow, parseDuration, percent, plural } from '../lib/format'
 import { useLive, useNow } from '../lib/live'
 import { link } from '../lib/route'
@@ -13,6 +13,7 @@ import { Table } from '../ui/table'
 import { Deploy, DeployActions } from './deploy-actions'
 import { ServedHistories } from './histories'
 import { VersionLink } from './models'
+import { Traffic } from './serving-traffic'
 
 // Serving shows the versions that are serving, and whether they are the production versions.
 export function Serving() {
@@ -84,7 +85,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
         <State of={d.status} />
         {operator && <DeployActions deployment={d} versions={of?.versions ?? 0} />}
       </div>
-      <p>
+      <p class="serving-now">
         <Answering deployment={d} production={of?.production} />
       </p>
       <p class="dim">
@@ -137,10 +138,11 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
           ]}
         />
       </Scroll>
+      {d.routes?.some((r) => r.percent > 0) && <Traffic model={d.model} />}
       {versions.every((v) => !v.live) && (
-        <Hint title="No recent requests" command={attemptCommand('ada', d.model)}>
-          Requests, errors and latency cover the last 10 seconds. To record an example answer for this model,
-          run:
+        <Hint title="No recent requests" command={predictionCommand(d.model)}>
+          The table's requests, errors and latency cover the last 10 seconds. To get a prediction without
+          recording an answer, run:
         </Hint>
       )}
     </section>

@@ -1,7 +1,7 @@
 import { useEffect, useRef } from 'preact/hooks'
 import uPlot from 'uplot'
 import 'uplot/dist/uPlot.min.css'
-import { percent } from '../lib/format'
+import { clockTime, moment, percent } from '../lib/format'
 
 export interface Line {
   label: string
@@ -9,6 +9,7 @@ export interface Line {
   color?: string // a CSS variable such as "--line-1"; defaults to the next palette colour
   dashed?: boolean
   sparse?: boolean // the line continues across null points
+  dots?: boolean // each point gets a dot, so that a point between two gaps is visible
   faint?: boolean // the line is drawn translucent
 }
 
@@ -22,7 +23,10 @@ interface Props {
   xText?: (x: number) => string // formats x in the legend and the tooltip
   yLabel?: string // omit it if the title already names the values
   days?: boolean // x counts days since 1970
+  clock?: boolean // x is in Unix seconds, and spans at most a few hours
+  fromZero?: boolean // the y axis starts at 0
   marks?: number[] // values of x that get a vertical line, such as those where a metric is NaN
+  markLabels?: string[] // one for each mark
   steps?: boolean // a value holds until the next one
   shares?: boolean // the values are fractions from 0 to 1, shown as percentages
   text?: (value: number) => string // formats values; the default is four decimals
@@ -55,6 +59,12 @@ function strokeOf(line: Line, k: number, props: { current: Props }): () => strin
 
 // wholeSteps are the allowed tick intervals on the x axis.
 const wholeSteps = Array.from({ length: 14 }, (_, k) => 10 ** k).flatMap((n) => [n, 2 * n, 5 * n])
+
+const clockAxis: uPlot.Axis = {
+  incrs: [1, 2, 5, 10, 15, 20, 30, 60].map((minutes) => minutes * 60),
+  space: 48,
+  values: (_, ticks) => ticks.map((seconds) => clockTime(seconds * 1_000)),
+}
 
 const dayNames = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' })
 
@@ -92,12 +102,19 @@ function rangeOfX(u: uPlot, min: number, max: number): [number, number] {
   return only !== undefined && second === undefined ? [only - 1, only + 1] : [min, max]
 }
 
+function scaleOfY(p: Props): uPlot.Scale {
+  if (p.shares) return { range: [0, 1] }
+  return p.fromZero ? { range: (_u, _min, max) => [0, 1.1 * max || 1] } : {}
+}
+
 function options(props: { current: Props }, width: number): uPlot.Options {
   const p = props.current
   const xLabel = p.xLabel ?? (p.days ? 'Day' : 'Epoch')
   const dayOf = (x: number) => dayNames.format(x * 86_400_000)
-  const place = (x: number) =>
-    p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${props.current.xText?.(x) ?? x}`
+  const place = (x: number) => {
+    if (p.clock) return moment(x * 1_000)
+    return p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${props.current.xText?.(x) ?? x}`
+  }
   const text = (v: number, digits: number) => p.text?.(v) ?? (p.shares ? percent(v) : v.toFixed(digits))
   const axis = {
     stroke: styleOf('--dim'),
@@ -109,12 +126,16 @@ function options(props: { current: Props }, width: number): uPlot.Options {
   return {
     width,
     height: p.height ?? 220,
-    scales: { x: { time: false, range: rangeOfX }, y: p.shares ? { range: [0, 1] } : {} },
+    scales: { x: { time: false, range: rangeOfX }, y: scaleOfY(p) },
+    ...(p.markLabels && { padding: [markRows * markRowHeight + 4, 20, 0, 0] }),
     legend: { show: p.legend ?? true },
     cursor: { y: false, focus: { prox: 24 }, drag: { x: false }, points: { one: true } },
     focus: { alpha: 1 },
     plugins: [pointing(props, place, (v) => text(v, 4))],
-    hooks: { setCursor: [showLast], draw: [(u) => drawMarks(u, props.current.marks ?? [])] },
+    hooks: {
+      setCursor: [showLast],
+      draw: [(u) => drawMarks(u, props.current.marks ?? []), (u) => drawMarkLabels(u, props.current)],
+    },
     axes: [
       {
         ...axis,
@@ -124,7 +145,9 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         space: (_u, _axis, _min, max) => Math.max(50, 10 * max.toFixed().length + 15), // long numbers need room
         ...(p.days
           ? { space: 70, values: (_: uPlot, ticks: number[]) => ticks.map(dayOf) }
-          : { label: xLabel }),
+          : p.clock
+            ? clockAxis
+            : { label: xLabel }),
       },
       {
         ...axis,
@@ -148,7 +171,9 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         stroke: strokeOf(l, k, props),
         width: 2,
         spanGaps: l.sparse ?? false,
-        points: { show: p.x.length < 3 },
+        points: l.dots
+          ? { show: true, size: 3, width: 0, fill: strokeOf(l, k, props) }
+          : { show: p.x.length < 3 },
         ...(p.steps && uPlot.paths.stepped ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
         ...(l.dashed ? { dash: [5, 4] } : {}),
         value: (_: uPlot, v: number | null) => (v === null ? '–' : text(v, 4)),
@@ -171,6 +196,30 @@ function drawMarks(u: uPlot, marks: number[]) {
     ctx.lineTo(x, bbox.top + bbox.height)
   }
   ctx.stroke()
+  ctx.restore()
+}
+
+const markRows = 2
+const markRowHeight = 14 // CSS pixels
+
+// drawMarkLabels writes the labels above their marks. Where there is no room for all labels, the later marks win.
+function drawMarkLabels(u: uPlot, { marks = [], markLabels = [] }: Props) {
+  const { ctx, bbox } = u
+  ctx.save()
+  ctx.fillStyle = styleOf('--wait')
+  ctx.font = `${11 * devicePixelRatio}px system-ui, sans-serif`
+  ctx.textAlign = 'right'
+  ctx.textBaseline = 'bottom'
+  const freeUntil: number[] = Array(markRows).fill(Infinity)
+  for (const [k, label] of [...markLabels.entries()].reverse()) {
+    const { width } = ctx.measureText(label)
+    const left = Math.max(u.valToPos(marks[k] ?? 0, 'x', true) - width / 2, bbox.left)
+    const right = Math.min(left + width, ctx.canvas.width)
+    const row = freeUntil.findIndex((end) => right <= end)
+    if (row < 0) continue
+    ctx.fillText(label, right, bbox.top - (2 + row * markRowHeight) * devicePixelRatio)
+    freeUntil[row] = right - width - 8 * devicePixelRatio
+  }
   ctx.restore()
 }
 
@@ -233,7 +282,7 @@ export function Curve(p: Props) {
   useEffect(() => {
     plot.current?.setData(latest.current)
     if (plot.current) showLast(plot.current)
-  }, [JSON.stringify(data)])
+  }, [JSON.stringify([data, p.marks])])
   useEffect(() => plot.current?.redraw(false, false), [p.lit])
 
   return (
