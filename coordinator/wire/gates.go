@@ -13,6 +13,9 @@ import (
 // QualityPassed is the value of Evaluation.Quality for data that passed its checks.
 const QualityPassed = "passed"
 
+// weakAUC is the highest AUC that is close to chance.
+const weakAUC = 0.6
+
 // CheckGates returns the result of each enabled gate for an evaluation. The improvement is measured against the
 // baseline on the same students. The lower bound of its confidence interval must be above 0, so that no model is
 // promoted by chance. For the exception, see Update.
@@ -81,7 +84,6 @@ func compareWithBaselines(e Evaluation, metric func(Measures) float64) string {
 func firstAnswersGate(e Evaluation) []GateResult {
 	const (
 		chance    = 0.5
-		weakAUC   = 0.6  // an AUC up to this value is close to chance
 		smallGain = 0.05 // a relative gain over the per-skill mean up to this value is negligible
 	)
 	if o := e.Overlap; o != nil && o.FirstAnswers != nil {

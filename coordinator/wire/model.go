@@ -270,7 +270,12 @@ type GateResult struct {
 	Value float64 `json:"value"`
 	Bound float64 `json:"bound"`
 	Pass  bool    `json:"pass"`
-	Text  string  `json:"text"` // one-line, human-readable explanation
+	Text  string  `json:"text"` // the details, and advice if the gate has failed
+	// Summary is a short line with a failed gate's name, value and threshold, or with the reason why a gate did not run. This and
+	// the next field are computed for responses, and are not stored.
+	Summary string `json:"summary,omitempty"`
+	// Skipped is true if the gate passes only because it did not run.
+	Skipped bool `json:"skipped,omitempty"`
 }
 
 // EvaluateSettings are the settings of an evaluate stage, which evaluates weights on the test students.
@@ -311,7 +316,7 @@ type RegisterSettings struct {
 // serving, and fails if the version cannot serve.
 //
 // Inputs: "manifest" and "evaluation" (the report).
-// Result: {"promoted":bool,"version":…,"why":…}.
+// Result: {"promoted":bool,"version":…,"why":…}, with "postponed":true after CodePostponed.
 type PromoteSettings struct {
 	Name   string              `json:"name"`
 	Gates  jobfile.GatesSpec   `json:"gates"` // if the improvement gate is the only gate that fails, the stage succeeds without promoting the version

@@ -378,6 +378,10 @@ const (
 	// DividedStages lets several workers extract, validate and shard a dataset together. An evaluation divides its passes over the
 	// dataset, and takes its logistic baseline from a stage that runs beside the training.
 	DividedStages = 26
+	// PostponedRuns lets a pipeline's run succeed without a promotion during a rollout, or after production has changed.
+	PostponedRuns = 26
+	// GateSummaries makes a refused promotion quote only each failed gate's name, value and threshold.
+	GateSummaries = 26
 	// Benchmarks records the CPU time and memory of tasks, and adds the jobs of "cohort bench cluster".
 	Benchmarks = 26
 	// CompleteErasure makes an erasure delete the console output of commands, and commit the list of leftover files.

@@ -84,7 +84,7 @@ func findVersion(v *state.View, on *state.Watch, model, name string) (view wire.
 	}
 	view.ModelVersion = *version
 	if e, ok := v.Evaluation(on, version.Evaluation); ok {
-		view.Found = e
+		view.Found = e.WithGateSummaries()
 	}
 	return view, nil
 }
@@ -142,7 +142,7 @@ func (a *api) getEvaluation(r *http.Request, v *state.View, on *state.Watch) (*w
 	if !ok {
 		return nil, notFound("evaluation", id)
 	}
-	return e, nil
+	return e.WithGateSummaries(), nil
 }
 
 func (a *api) listKeys(_ *http.Request, v *state.View, on *state.Watch) ([]*wire.SigningKey, error) {

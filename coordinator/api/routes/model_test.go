@@ -302,7 +302,7 @@ func TestGateOverride_RequiresAdminToken(t *testing.T) {
 		text string
 	}{
 		"gates":                              {b.api, plain, wire.CodeGate, "per-skill mean"},
-		"gates, admin":                       {b.admin, plain, wire.CodeGate, "want at least +0.01 %"},
+		"gates, admin":                       {b.admin, plain, wire.CodeGate, "is below +0.01 %"},
 		"no token":                           {b.api, ask, wire.CodeDenied, "admin"},
 		"a wrong token":                      {b.client("guess"), ask, wire.CodeDenied, "is not the cluster's admin token"},
 		"a wrong token asks nothing special": {b.client(token + "x"), plain, wire.CodeDenied, "is not the cluster's"},

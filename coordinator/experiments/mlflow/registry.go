@@ -152,8 +152,7 @@ func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
 		tags["cohort.erased"] = "it was trained on erased students, so its weights were deleted"
 	}
 	if e, ok := v.Evaluation(nil, record.Evaluation); ok {
-		_, failed := wire.FailedGates(e.Gates)
-		tags["cohort.gates"] = cmp.Or(failed, "passed")
+		tags["cohort.gates"] = cmp.Or(e.SummarizeFailedGates(), "passed")
 		tags["cohort.test_auc"] = fmt.Sprintf("%.4f", e.Of.AUC)
 	}
 	return sortedTags(tags)

@@ -75,7 +75,7 @@ test('a person sees why the weekly model was not promoted, and promotes it', asy
   await needs().getByText(`${model}@2 was not promoted`).waitFor()
   await needs().getByRole('link', { name: 'Details' }).click()
   const why = page.getByRole('region', { name: 'Why this version is not in production' })
-  await why.getByText(/^AUC is -[\d.]+ % against version 1/).waitFor()
+  await why.getByText(/^improvement -[\d.]+ % against version 1/).waitFor()
   await awaitScreen(page)
   await expectAccessible(page)
 

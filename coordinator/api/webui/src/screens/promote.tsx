@@ -59,7 +59,7 @@ export function obstaclesOf({ found: e, starter }: VersionView, production: numb
   if (starter)
     return production ? ['Another version is in production. To return to the starter, roll back.'] : []
   if (!e) return ['This version was not evaluated.']
-  const failed = (e.gates ?? []).filter((g) => !g.pass).map((g) => g.text)
+  const failed = (e.gates ?? []).filter((g) => !g.pass).map((g) => g.summary ?? g.text)
   if (failed.length > 0 || e.baseline === production) return failed
   const name = (n: number) => (n ? `version ${n}` : 'no version')
   return [
@@ -100,6 +100,7 @@ export function Verdict({ version: v }: { version: VersionView }) {
         {obstacles.length === 0 && !takenBack && (
           <li>This version passed its gates but has not been promoted.</li>
         )}
+        {d?.next && v.stage !== 'archived' ? <li>Version {d.next} is being rolled out.</li> : null}
       </ul>
       {obstacles.length > 0 && !admin && <p>An admin can override the gates and promote this version.</p>}
     </section>

@@ -8,6 +8,7 @@ import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { AnswerGroupTables } from './answer-groups'
 import { Calibration } from './calibration'
+import { GateTable } from './gates'
 import { Histories } from './histories'
 import { Warnings } from './job-warnings'
 import { Lineage } from './lineage'
@@ -79,13 +80,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
       {job && <Warnings job={job} />}
       <section>
         <h2>Gates</h2>
-        <ul class="gates">
-          {(e.gates ?? []).map((g) => (
-            <li key={g.name}>
-              <State of={g.pass ? 'passed' : 'failed'} /> {g.text}
-            </li>
-          ))}
-        </ul>
+        <GateTable gates={e.gates ?? []} />
       </section>
       <section>
         <h2>Test results on held-out answers</h2>
