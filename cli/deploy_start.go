@@ -40,7 +40,8 @@ receives traffic. To change only the replicas of the serving version, use "cohor
 Omitted flags keep the deployment's current settings. A new deployment has two replicas and uses
 the blue-green strategy. It rolls back if one of these conditions lasts for 30 seconds: more than
 2 % of requests fail, the p99 latency exceeds 250 ms, or the previous version predicts the same
-answers clearly better.
+answers clearly better. Later scheduled runs use the same settings, until you submit their job
+file again.
 
 The first model that you deploy becomes the default model, which serves requests that do not
 name a model. With --default, this model becomes the default as soon as it receives traffic, or
@@ -84,8 +85,9 @@ func (p *program) deployStart(c *cli.Context) error {
 		CheckIndex: uint64(c.Uint("check-index")), Default: c.Bool("default"),
 	})
 	if err != nil {
-		return err
+		return referToGates(err, &v)
 	}
+	p.noteLastingFlags(c, api, v.Model)
 	if c.Bool("detach") {
 		return p.modelChanged(out, "%s starts", refOf(&v.ModelVersion))
 	}

@@ -46,14 +46,17 @@ func (p *program) jobListCommand() *cli.Command {
 			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
 				return []string{
 					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), timeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
-					valueOrDash(oneLine(describeRun(j.Reason, j.SkipReason()))),
+					valueOrDash(oneLine(describeRun(j.Reason, j.PostponeReason(), j.SkipReason()))),
 				}
 			})
 	})
 }
 
-// describeRun returns the reason for a job's status if there is one, and otherwise why the job skipped its training.
-func describeRun(reason, skipped string) string {
+// describeRun returns the reason for a job's status, or else why the job postponed its promotion or skipped its training.
+func describeRun(reason, postponed, skipped string) string {
+	if reason == "" && postponed != "" {
+		return "not promoted: " + postponed
+	}
 	if reason != "" || skipped == "" {
 		return reason
 	}

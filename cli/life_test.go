@@ -54,7 +54,7 @@ func TestPipeline_PromotesOnlyBetterModels(t *testing.T) {
 	if promoted, version, why := promotion(t, other); promoted || version != 2 || !strings.Contains(why, "against version 1") {
 		t.Errorf("no better: %v, %d, %s", promoted, version, why)
 	}
-	worse := run(3, "AUC", "--set", "train.seed=8", "--set", "gates.auc=0.99")
+	worse := run(3, "is below 0.99", "--set", "train.seed=8", "--set", "gates.auc=0.99")
 	if worse.Status != wire.Failed || !strings.Contains(worse.Reason, "stage promote failed") || !strings.Contains(worse.Reason, "below 0.99") {
 		t.Errorf("%s: %s", worse.Status, worse.Reason)
 	}

@@ -59,7 +59,7 @@ func (p *program) promoteModel(c *cli.Context) error {
 		Model: v.Model, Version: v.Version, Stage: stage, Force: c.Bool("force"), Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index")),
 	})
 	if err != nil {
-		return err
+		return referToGates(err, &v)
 	}
 	if err := p.modelChanged(out, "%s is in %s", refOf(&v.ModelVersion), stage); err != nil {
 		return err

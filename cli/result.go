@@ -87,13 +87,22 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 	if err := p.printSearch(j); err != nil {
 		return err
 	}
-	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "")
+	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "" && !isIncoming(ctx, api, r.modelOutcome))
 	p.printStarter(r)
 	return nil
 }
 
+// isIncoming reports whether a job's version is known to be in a rollout.
+func isIncoming(ctx context.Context, api *client.Client, l modelOutcome) bool {
+	if l.Version == 0 {
+		return false
+	}
+	d, _, err := api.Deployment(ctx, l.Model, 0, 0)
+	return err == nil && d.Next == l.Version
+}
+
 // printRegisteredVersion prints the registered version, with its AUC gains or the reason why it was not promoted.
-// isEarlier means that the run has skipped its training, and reports an earlier run's version.
+// isEarlier means that the run has skipped its training, and reports an earlier run's version that is not being rolled out.
 func (p *program) printRegisteredVersion(l modelOutcome, isEarlier bool) {
 	if l.Version == 0 {
 		return

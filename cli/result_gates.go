@@ -16,8 +16,12 @@ func (p *program) printGates(e *wire.Evaluation) error {
 		return nil
 	}
 	rows := [][]string{{"GATE", "PASSES", "WHY"}}
-	for _, g := range e.Gates {
-		rows = append(rows, []string{g.Name, yesOrNo(g.Pass), oneLine(g.Text)})
+	for _, g := range e.WithGateSummaries().Gates {
+		row := []string{g.Name, yesOrNo(g.Pass), oneLine(g.Text)}
+		if g.Skipped {
+			row = []string{g.Name, "-", strings.TrimPrefix(g.Summary, g.Name+" ")}
+		}
+		rows = append(rows, row)
 	}
 	nameWidth := columnWidths(rows)[0] + columnGap
 	for k, row := range rows { // wrapLastColumn takes two columns
@@ -25,6 +29,18 @@ func (p *program) printGates(e *wire.Evaluation) error {
 	}
 	p.printf("\n")
 	return p.printAligned(wrapLastColumn(rows, terminalWidth(p.out.w)))
+}
+
+// referToGates adds the command that prints the gates' table to an error that names a version's failed gates. It also removes
+// the details, which a cluster quotes until its upgrade is finished.
+func referToGates(err error, v *wire.VersionView) error {
+	if classOf(err) != exitGate || v.Found == nil {
+		return err
+	}
+	_, details := wire.FailedGates(v.Found.Gates)
+	text := strings.Replace(err.Error(), details, v.Found.SummarizeFailedGates(), 1)
+	job, _, _ := strings.Cut(v.NewestEvaluation(), "/")
+	return &wire.Error{Code: wire.CodeGate, Message: fmt.Sprintf(`%s; see "cohort job status %s"`, text, job)}
 }
 
 // warnOfFailedGates names the failed gates of a job that has succeeded because it does not promote its version. A job that

@@ -54,7 +54,7 @@ func TestResult_IsTheSameInEveryCommand(t *testing.T) {
 	const warning = "m@1 fails 1 gate (accuracy)"
 	first := run("job", "run", gated)
 	first.expect(t, 0, warning)
-	expectRows(t, first, "accuracy NO", "quality yes")
+	expectRows(t, first, "accuracy NO", "fold_spread - did not run", "quality yes")
 	expectSameResult(t, first, run("job", "report", "gated"), run("job", "status", "gated"), run("model", "show", "m@1"))
 
 	// The second run reuses the first run's evaluation.
@@ -65,7 +65,7 @@ func TestResult_IsTheSameInEveryCommand(t *testing.T) {
 
 	run("job", "run", gated, "--set", "gates.accuracy=0", "--set", "train.seed=2", "--set", "register.promote=true").expect(t, 0, "")
 	rejected := run("job", "run", gated, "--set", "train.seed=3", "--set", "register.promote=true")
-	rejected.expect(t, 3, "gates.accuracy")
+	rejected.expect(t, 3, "does not pass its gates: accuracy 0.")
 	expectRows(t, rejected, "version 2 0.", "accuracy NO")
 	expectSameResult(t, rejected, run("job", "report", "gated"), run("model", "show", "m@3"))
 }

@@ -283,6 +283,9 @@ const (
 	CodeInternal        Code = "internal"    // 500, exit 1
 	// CodeRolledBack means that a pipeline tried to deploy or promote a version that was rolled back: 409, exit 5.
 	CodeRolledBack Code = "rolled_back"
+	// CodePostponed means that a pipeline must leave its version to a later run, because a rollout is in progress or production
+	// has changed since the evaluation: 409, exit 5. It requires feature level 26.
+	CodePostponed Code = "postponed"
 )
 
 // Error is the body of an error response, and a failed Outcome as a Go error.

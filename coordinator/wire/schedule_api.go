@@ -52,6 +52,8 @@ type FiringView struct {
 	Ended   int64  `json:"ended_ms,omitempty"`
 	// Skipped says why the job trained no model. Lists of schedules omit it.
 	Skipped string `json:"skipped,omitempty"`
+	// Postponed says why the job has left its version to a later run. Lists of schedules omit it.
+	Postponed string `json:"postponed,omitempty"`
 }
 
 // BackfillView is a backfill with the current counts of its runs.

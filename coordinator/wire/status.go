@@ -15,7 +15,7 @@ func (c Code) Status() int {
 		return http.StatusNotFound
 	case CodeMethod:
 		return http.StatusMethodNotAllowed
-	case CodeConflict, CodeRolledBack:
+	case CodeConflict, CodeRolledBack, CodePostponed:
 		return http.StatusConflict
 	case CodeDenied:
 		return http.StatusForbidden

@@ -19,11 +19,11 @@ type promoteResult struct {
 	Promoted  bool   `json:"promoted"`
 	Version   int    `json:"version"`
 	Why       string `json:"why"`
-	Postponed bool   `json:"postponed,omitempty"` // see wire.PromoteSettings.Replaces
+	Postponed bool   `json:"postponed,omitempty"` // see wire.CodePostponed and wire.PromoteSettings.Replaces
 }
 
 // runPromote asks the coordinator to promote a version to production. The stage succeeds without a promotion if the
-// candidate is merely no better than the other models, was rolled back earlier, or cannot be served by replicas.
+// candidate is merely no better than the other models, was rolled back earlier, is postponed, or cannot be served by replicas.
 func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := settingsOf[wire.PromoteSettings](a.Stage)
 	if err != nil {
@@ -52,39 +52,54 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		return promoteRetrained(ctx, env, s, version)
 	}
 	why := "the gates of job " + a.Stage.Job + " are passed"
-	out := promoteResult{Promoted: true, Version: version, Why: why}
 	index, err := promoteVersion(ctx, env, s, version, a.Stage.Job, why)
 	if err != nil {
-		refused, ok := errors.AsType[*wire.Error](err)
-		if ok && refused.Code == wire.CodeRolledBack {
-			return reportPromotion(env, s.Name, promoteResult{Version: version, Why: refused.Message})
-		}
-		if ok && refused.Code == wire.CodeInvalid {
-			// A retry would be rejected too.
-			return r, &dataplane.InputError{File: "stage " + a.Stage.Name, Text: refused.Message}
-		}
-		if !ok || refused.Code != wire.CodeGate {
-			return r, err
-		}
-		if s.AfterErasure {
-			return r, &GateError{refused.Message + "; a rollback to the starter also completes the erasure"}
-		}
-		only, err := isOnlyNoBetter(ctx, env, s.Gates, a.Stage.Inputs["evaluation"])
+		out, err := interpretRefusal(ctx, env, a, s, registered, err)
 		if err != nil {
 			return r, err
 		}
-		if !only {
-			return r, &GateError{refused.Message}
-		}
-		out.Promoted = false
-		out.Why = refused.Message
+		return reportPromotion(env, s.Name, out)
 	}
-	if out.Promoted && s.Deploy != nil {
+	if s.Deploy != nil {
 		if err := awaitServing(ctx, env, s.Name, version, index); err != nil {
 			return r, err
 		}
 	}
-	return reportPromotion(env, s.Name, out)
+	return reportPromotion(env, s.Name, promoteResult{Promoted: true, Version: version, Why: why})
+}
+
+// interpretRefusal returns the stage's result if a failed promotion is a normal outcome of a run, and otherwise the stage's error.
+func interpretRefusal(
+	ctx context.Context, env task.Env, a wire.Assignment, s wire.PromoteSettings, v wire.ModelVersion, failure error,
+) (promoteResult, error) {
+	refused, ok := errors.AsType[*wire.Error](failure)
+	if !ok {
+		return promoteResult{}, failure
+	}
+	out := promoteResult{Version: v.Version, Why: refused.Message}
+	switch refused.Code {
+	case wire.CodeRolledBack:
+		return out, nil
+	case wire.CodePostponed:
+		if v.Stage == wire.Production { // the run has nothing new to release
+			return promoteResult{Promoted: true, Version: v.Version, Why: "it is already in production"}, nil
+		}
+		out.Postponed = true
+		return out, nil
+	case wire.CodeInvalid: // a retry would be rejected too
+		return out, &dataplane.InputError{File: "stage " + a.Stage.Name, Text: refused.Message}
+	case wire.CodeGate:
+		if s.AfterErasure {
+			return out, &GateError{refused.Message + "; a rollback to the starter also completes the erasure"}
+		}
+		only, err := isOnlyNoBetter(ctx, env, s.Gates, a.Stage.Inputs["evaluation"])
+		if err != nil || only {
+			return out, err
+		}
+		return out, &GateError{refused.Message}
+	default:
+		return out, failure
+	}
 }
 
 // unservableReason returns why replicas cannot serve the model of a manifest, or "" if they can.

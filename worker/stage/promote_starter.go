@@ -34,6 +34,10 @@ func promoteStarter(ctx context.Context, env task.Env, a wire.Assignment, s wire
 			env.Logger.Info("the starter is not promoted", "model", s.Name, "why", refused.Message)
 			return r, nil
 		}
+		if refused.Code == wire.CodePostponed {
+			r.Result, err = encodeResult("warnings", []string{"the new starter is not promoted: " + refused.Message})
+			return r, err
+		}
 		if refused.Code == wire.CodeInvalid { // a retry would be rejected too
 			return r, &dataplane.InputError{File: "stage " + a.Stage.Name, Text: refused.Message}
 		}

@@ -50,12 +50,13 @@ func (a *api) getSchedule(r *http.Request, v *state.View, on *state.Watch) (wire
 	return view, nil
 }
 
-// addSkipReasons sets FiringView.Skipped. It reads the stages of every run, which is too slow for a list of schedules.
+// addSkipReasons sets FiringView.Skipped and Postponed. It reads the stages of every run, which is too slow for a list of schedules.
 func addSkipReasons(v *state.View, on *state.Watch, runs []wire.FiringView) {
 	for k, run := range runs {
 		if j, ok := v.Job(on, run.Job); ok && run.Job != "" {
 			job := state.JobView(v, on, j, 0)
 			runs[k].Skipped = job.SkipReason()
+			runs[k].Postponed = job.PostponeReason()
 		}
 	}
 }

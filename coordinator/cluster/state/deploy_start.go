@@ -110,6 +110,9 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if err := t.checkUnattended(v, c.Unattended); err != nil {
 		return nil, false, err
 	}
+	if err := t.checkPostponed(v, c.FromJob != ""); err != nil {
+		return nil, false, err
+	}
 
 	d = t.deployment(c.Model)
 	switch {

@@ -18,6 +18,11 @@ func (s *Store) UnpackAll() int {
 	return len(packed)
 }
 
+// NeedsReevaluation exposes needsReevaluation.
+func (v *View) NeedsReevaluation(candidate *wire.ModelVersion) bool {
+	return v.needsReevaluation(candidate)
+}
+
 // Commands returns the numbers of all commands, ascending.
 func Commands() []wire.Number { return slices.Sorted(maps.Keys(commands)) }
 

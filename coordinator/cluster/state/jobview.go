@@ -21,6 +21,7 @@ const AllStages = -1
 // "warnings" are concatenated.
 func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: v.mergedResult(w, j.ID)}
+	v.shortenJobGates(&view)
 	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
 	if ready != nil && j.Reason != "" {
 		if explained := v.withWaitReason(w, ready); explained != ready { // a copy, so it has a better reason
@@ -80,13 +81,17 @@ func (v *View) mergedResult(w *Watch, job string) map[string]json.RawMessage {
 // stageView returns the user-facing view of a stage, with its tasks and the counts of its parts.
 func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.StageView {
 	view := wire.StageView{Stage: *s}
+	view.Reason = v.ShortenGates(s.Job, s.Reason)
 	if s.Waits > 0 && !s.Status.Final() {
 		view.Reason = v.waitReason(s)
 	}
 	parts.addTo(&view)
 	tasks := v.Tasks(w, s.Job, s.Name)
 	for _, task := range tasks {
-		view.TaskList = append(view.TaskList, *task)
+		shown := *task
+		shown.Reason = v.ShortenGates(s.Job, task.Reason)
+		shown.Error = v.ShortenGates(s.Job, task.Error)
+		view.TaskList = append(view.TaskList, shown)
 	}
 	if view.Parts != nil {
 		for _, part := range v.Parts(nil, s.Job, s.Name) {

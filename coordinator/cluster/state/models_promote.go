@@ -89,6 +89,9 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, overridden st
 	}
 
 	// Only a move into production is subject to gates.
+	if err := t.checkPostponed(v, p.Unattended && !p.Force); err != nil {
+		return nil, "", err
+	}
 	var failedGates string
 	if v.External != nil {
 		failedGates, err = t.checkCopy(v)
@@ -120,6 +123,9 @@ func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err
 		return "evaluation", refuseWith(wire.CodeGate, "version %d of model %s has no evaluation", v.Version, m.Name)
 	}
 	if names, texts := wire.FailedGates(e.Gates); names != "" {
+		if t.level() >= featurelevel.GateSummaries {
+			texts = e.SummarizeFailedGates()
+		}
 		return names, refuseWith(wire.CodeGate, "version %d of model %s does not pass its gates: %s", v.Version, m.Name, texts)
 	}
 	if e.Baseline != m.Production {

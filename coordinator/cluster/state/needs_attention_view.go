@@ -47,7 +47,7 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 			continue
 		}
 
-		item := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: j.Reason, Since: j.Ended}
+		item := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: v.ShortenGates(j.ID, j.Reason), Since: j.Ended}
 		failedAtGate := slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool { return s.Cause == wire.CauseGate })
 		if failedAtGate {
 			item.Kind = wire.JobRefused
@@ -118,10 +118,13 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 		return wire.Attention{}, false // the course needs more data, not a user's help
 	case slices.ContainsFunc(evaluation.Gates, func(g wire.GateResult) bool { return !g.Pass }):
 		item.Kind = wire.NotPromoted
-		_, item.Reason = wire.FailedGates(evaluation.Gates)
+		item.Reason = evaluation.SummarizeFailedGates()
 	case evaluation.Baseline != m.Production:
 		item.Kind = wire.NotPromoted
 		item.Reason = "it was compared with " + describeVersion(evaluation.Baseline) + ", but production now has " + describeVersion(m.Production)
+	case deployed && d.Next != 0:
+		item.Kind = wire.NotPromoted
+		item.Reason = describeVersion(d.Next) + " is being rolled out"
 	}
 	return item, true
 }

@@ -59,7 +59,7 @@ func TestAttention_ListsNewestVersionUntilPromoted(t *testing.T) {
 	l.must(wire.CmdPromote, to(1, wire.Production))
 	l.wants("")
 	l.version("j2", "w2", func(e *wire.Evaluation) { e.Of.AUC = 0.6 })
-	l.wants("not_promoted j2: AUC 0.6000 is below 0.75")
+	l.wants("not_promoted j2: auc 0.6000 is below 0.75")
 	l.must(wire.CmdMarkJob, wire.MarkJob{Job: "j2", Dismissed: new(true)})
 	l.wants("")
 	l.version("j3", "w3", asIs)
@@ -101,7 +101,7 @@ func TestAttention_DoesNotAttributeOlderRollbackToNewestVersion(t *testing.T) {
 	l.serve(2)
 	l.move(split(1, 90, 2)...)
 	l.must(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true, Auto: true, Reason: "many errors"})
-	l.wants("not_promoted j3: AUC 0.6000 is below 0.75")
+	l.wants("not_promoted j3: auc 0.6000 is below 0.75")
 }
 
 func TestAttention_ListsJobRejectedByGateOnlyOnce(t *testing.T) {
@@ -114,5 +114,5 @@ func TestAttention_ListsJobRejectedByGateOnlyOnce(t *testing.T) {
 	refuse("model")
 	l.submit("data", batch("s"))
 	refuse("data")
-	l.wants("job_refused data: " + l.job("data").Reason + "\nnot_promoted model: AUC 0.6000 is below 0.75")
+	l.wants("job_refused data: " + l.job("data").Reason + "\nnot_promoted model: auc 0.6000 is below 0.75")
 }

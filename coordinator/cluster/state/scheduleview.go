@@ -37,7 +37,7 @@ func ScheduleView(v *View, w *Watch, s *wire.Schedule) wire.ScheduleView {
 			runView := wire.FiringView{Firing: run}
 			if j, ok := v.Job(w, run.Job); ok && run.Job != "" {
 				runView.Status = j.Status
-				runView.Problem = j.Reason
+				runView.Problem = v.ShortenGates(j.ID, j.Reason)
 				runView.Warning = j.Warning
 				runView.Ended = j.Ended
 			}

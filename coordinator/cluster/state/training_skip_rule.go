@@ -80,7 +80,7 @@ func (v *View) hasCurrentVersion(validate *wire.Stage) bool {
 	// Production may also have changed between the evaluation and the end of the run.
 	evaluate, _ := v.Stage(nil, validate.Job, evaluateStage)
 	hasSameBaseline := evaluate.Resolved["production"] == weightsInProduction(v.txn, model)
-	return hasSameBaseline && v.productionOf(model) == validate.TrainingSkip.Production
+	return hasSameBaseline && v.productionOf(model) == validate.TrainingSkip.Production && !v.needsReevaluation(version)
 }
 
 // productionOf returns the number of a model's production version, or 0.

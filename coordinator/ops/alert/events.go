@@ -55,6 +55,9 @@ func findFinishedRuns(v *state.View, since int64) (found []problem) {
 // describeRun says how a run has ended, with the test AUC of the model that it has trained.
 func describeRun(v *state.View, j *wire.Job) string {
 	text := fmt.Sprintf("run %s of schedule %s has ended with the status %s", j.ID, j.Schedule, j.Status)
+	if reason := postponeReasonOf(v, j.ID); reason != "" {
+		text += " (" + reason + ")"
+	}
 	for _, s := range v.Stages(nil, j.ID) {
 		var result struct {
 			Test    *wire.Measures `json:"test"`

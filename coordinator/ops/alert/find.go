@@ -35,6 +35,7 @@ func findProblems(in Input) map[string][]problem {
 		}
 	}
 	findSkippingSchedules(in, add)
+	findBlockingRollouts(in, add)
 	findLostWorkers(in, add)
 	findSuspendedWorkers(in, add)
 	findDeploymentProblems(in, add)
@@ -133,7 +134,7 @@ func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
 		addBadData(j, gate, f, add)
 	case lacksImprovement(in.View, j.ID):
 	default:
-		f.text = fmt.Sprintf("job %s failed a gate in stage %s: %s", j.ID, gate.Name, shortenLine(gate.Reason))
+		f.text = fmt.Sprintf("job %s failed a gate in stage %s: %s", j.ID, gate.Name, shortenLine(in.View.ShortenGates(j.ID, gate.Reason)))
 		f.todo = fmt.Sprintf("See the metrics with \"cohort job status %s\". Check the data or change the settings, then run the job again", j.ID)
 		add(jobfile.WhenJobFailed, f)
 	}

@@ -1,0 +1,46 @@
+package state
+
+import (
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// checkPostponed returns an error with wire.CodePostponed if a pipeline must leave a version to a later run: a rollout is in
+// progress, or production has changed since the evaluation. A failed gate takes precedence, so that no rollout hides a bad model.
+func (t *tx) checkPostponed(v *wire.ModelVersion, isFromPipeline bool) *wire.Error {
+	isUsable := t.checkUsable(v) == nil
+	if !isFromPipeline || !isUsable || t.level() < featurelevel.PostponedRuns {
+		return nil
+	}
+	m := t.model(v.Model)
+	var refused *wire.Error
+	if v.Stage != wire.Production {
+		_, refused = t.checkGates(m, v)
+	}
+	failsGate := refused != nil && refused.Code == wire.CodeGate
+	hasOldBaseline := refused != nil && !failsGate
+	d := t.deployment(v.Model)
+	isRollingOut := d != nil && d.Next != 0
+	switch {
+	case isRollingOut && d.Next == v.Version && d.Auto: // the request is already being fulfilled
+		return nil
+	case isRollingOut && failsGate:
+		return refused
+	case isRollingOut:
+		return refuseWith(wire.CodePostponed, "%s", wire.DescribeRolloutWait(v.Model, d.Next))
+	case hasOldBaseline && weightsInProduction(t.Txn, v.Model) != "": // no later run could compare with lost weights
+		return refuseWith(wire.CodePostponed, "%s@%d entered production after the evaluation; the next run compares with it",
+			m.Name, m.Production)
+	}
+	return nil
+}
+
+// needsReevaluation reports whether a candidate was compared with another version than the production version. The two may have
+// the same weights.
+func (v *View) needsReevaluation(candidate *wire.ModelVersion) bool {
+	if v.Level() < featurelevel.PostponedRuns || weightsInProduction(v.txn, candidate.Model) == "" {
+		return false
+	}
+	e, ok := v.Evaluation(nil, candidate.NewestEvaluation())
+	return ok && e.Baseline != v.productionOf(candidate.Model)
+}

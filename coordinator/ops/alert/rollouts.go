@@ -1,0 +1,54 @@
+package alert
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// findBlockingRollouts adds the schedules whose runs keep skipping their deployment because of a rollout that is still in progress.
+func findBlockingRollouts(in Input, add func(string, problem)) {
+	for _, d := range in.View.Deployments(nil) {
+		if d.Next == 0 {
+			continue
+		}
+		for _, s := range in.View.Schedules(nil) {
+			held := countHeldRuns(in.View, s, d)
+			if s.Paused || held < minSkippedRuns {
+				continue
+			}
+			add(jobfile.WhenSkipped, problem{
+				key: s.Name + "/" + d.Model, labels: map[string]string{"schedule": s.Name, "job": s.Name, "model": d.Model},
+				text: fmt.Sprintf("the rollout of %s@%d has held back %d runs of schedule %s", d.Model, d.Next, held, s.Name),
+				todo: fmt.Sprintf(`End it with "cohort deploy promote %s" or "cohort deploy rollback %[1]s", then run "cohort schedule trigger %s"`,
+					d.Model, s.Name),
+			})
+		}
+	}
+}
+
+// countHeldRuns counts the runs of a schedule that gave way to a deployment's current rollout.
+func countHeldRuns(v View, s *wire.Schedule, d *wire.Deployment) (count int) {
+	reason := wire.DescribeRolloutWait(d.Model, d.Next)
+	for _, run := range s.Runs {
+		j, ok := v.Job(nil, run.Job)
+		if ok && j.Ended >= d.Started && postponeReasonOf(v, j.ID) == reason {
+			count++
+		}
+	}
+	return count
+}
+
+// postponeReasonOf returns why a job has left its version to a later run, or "".
+func postponeReasonOf(v View, job string) string {
+	var merged wire.JobView
+	for _, s := range v.Stages(nil, job) {
+		if s.Kind == stagekind.Promote {
+			_ = json.Unmarshal(s.Result, &merged.Result) // a stage need not have a result
+		}
+	}
+	return merged.PostponeReason()
+}
