@@ -59,7 +59,7 @@ test-all test-release soak: export LINT_NO_SKIP = 1
 
 # The suites to run, such as SUITES="web python". The default is all suites.
 SUITES ?=
-test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; about 30 minutes
+test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; 50 to 80 minutes
 	@exec bin/runner $(SUITES)
 
 test-release: bin/runner ## the same suites with their repetitions and new seeds; required before a release; under an hour
