@@ -62,7 +62,7 @@ SUITES ?=
 test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; 50 to 80 minutes
 	@exec bin/runner $(SUITES)
 
-test-release: bin/runner ## the same suites with their repetitions and new seeds; required before a release; under an hour
+test-release: bin/runner ## the same suites with their repetitions and new seeds; required before a release
 	@exec bin/runner -tier release $(SUITES)
 
 soak: bin/runner ## the same suites with long counts, plus exhaustive sweeps and measurements; hours
