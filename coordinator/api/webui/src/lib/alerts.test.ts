@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { isAboutJobs, linkOfAlert, summarizeAlert, withoutCommands } from './alerts'
+import { isAboutJobs, linkOfAlert, startWithGates, summarizeAlert, withoutCommands } from './alerts'
 
 const keys = '4 items of model m probably have a wrong answer key: a, b, c, d. Run "cohort model items m"'
 
@@ -41,4 +41,11 @@ test('isAboutJobs recognizes a job by its label or by the text', () => {
   expect(isAboutJobs({ text: 'job a-1 failed: no data', labels: {} })).toBe(true)
   expect(isAboutJobs({ text: 'the data has drifted', labels: { run: 'a-1' } })).toBe(true)
   expect(isAboutJobs({ text: 'worker w1 is down', labels: { worker: 'w1' } })).toBe(false)
+})
+
+test('a reason starts with its failed gates', () => {
+  const reason =
+    'stage deploy failed: version 2 of model algebra does not pass its gates: auc 0.7000 is below 0.75'
+  expect(startWithGates(reason)).toBe('failed gates: auc 0.7000 is below 0.75')
+  expect(startWithGates('stage train failed: out of memory')).toBe('stage train failed: out of memory')
 })

@@ -50,3 +50,8 @@ export function withoutCommands(reason: string): string {
   const first = clauses.findIndex((clause) => clause.includes('"cohort '))
   return first < 0 ? reason : clauses.slice(0, first).join('')
 }
+
+// startWithGates drops the stage and the version from a reason that lists failed gates, so that two lines show the values.
+export function startWithGates(reason: string): string {
+  return reason.replace(/^stage \S+ failed: version \d+ of model \S+ does not pass its gates/, 'failed gates')
+}

@@ -11,6 +11,7 @@ import { decimal, signed } from '../lib/format'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { ComparedRun, Comparison, Value } from '../lib/types'
+import { Clamp } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
 import { type Column, Table } from '../ui/table'
@@ -93,9 +94,15 @@ function Name({ row: { run, color }, light }: { row: Row; light: Props['light'] 
         {nicknameOf(run)}
       </a>{' '}
       {run.status !== 'done' && <State of={run.status} />}
-      <small class="wide">{run.id}</small>
+      <small class="wide">
+        <Clamp end={run.id}>{run.id}</Clamp>
+      </small>
       <small class="narrow">validation {decimal(run.best?.valid_auc)}</small>
-      {run.marks?.note && <small class="noted">{run.marks.note}</small>}
+      {run.marks?.note && (
+        <small class="noted">
+          <Clamp>{run.marks.note}</Clamp>
+        </small>
+      )}
     </>
   )
 }

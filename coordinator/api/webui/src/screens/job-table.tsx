@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { startWithGates } from '../lib/alerts'
 import { decimal, duration, plural } from '../lib/format'
 import { epochOf, warningsOf } from '../lib/jobs'
 import { link } from '../lib/route'
@@ -110,6 +111,6 @@ export function standing(j: Job): string {
   const parts: string[] = []
   if (j.status === 'running' && j.epochs) parts.push(epochOf(j))
   if (j.status === 'running' && j.valid_auc) parts.push(`validation AUC ${decimal(j.valid_auc)}`)
-  if (j.reason) parts.push(j.reason)
+  if (j.reason) parts.push(startWithGates(j.reason))
   return [...parts, ...warningsOf(j)].join(' · ')
 }

@@ -5,6 +5,7 @@ import { useLive } from '../lib/live'
 import { sortRows } from '../lib/sort'
 import { paramLabel, searchedKeys, type Trial } from '../lib/trials'
 import type { Status } from '../lib/types'
+import { Detail } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
@@ -78,7 +79,8 @@ function columnsOf({ table = [], importance }: Study): Column<Trial>[] {
       head: 'State',
       cell: (t) => (
         <>
-          <State of={t.status} /> {t.reason}
+          <State of={t.status} />
+          {t.reason && <Detail>{t.reason}</Detail>}
         </>
       ),
       sort: (t) => t.status,

@@ -6,6 +6,7 @@ import { useMay } from '../lib/session'
 import type { DeployedVersion, Deployment, LiveStats, Model } from '../lib/types'
 import { countVersions } from '../lib/versions'
 import { Bar } from '../ui/bar'
+import { Detail } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
@@ -108,7 +109,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
               cell: (v) => (
                 <>
                   <VersionLink model={d.model} version={v.version} />
-                  <small>{v.version === of?.production ? 'in production' : v.reason}</small>
+                  <Detail>{v.version === of?.production ? 'in production' : v.reason}</Detail>
                 </>
               ),
             },
