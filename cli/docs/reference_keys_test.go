@@ -16,57 +16,6 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-const jobsIntroduction = `# Job file reference
-
-This page lists every key of a job file, which is written in YAML. ´cohort job init´ prints a template, and
-´cohort job validate FILE´ reports every error with its line number. The flag ´--set train.epochs=2´ overrides one key.
-Every [duration](commands.md#durations) accepts days, such as ´7d´.
-
-´´´yaml
-name: assist2009
-kind: pipeline
-data:
-  events: assist2009_events.csv.gz
-  columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
-mask: {key: env:MASK_KEY}
-split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
-model: {kind: rekt}
-train: {workers: 2}
-register: {model: assist2009}
-´´´
-
-Some keys take effect only together with another setting. If that setting is missing, cohort
-ignores the key and prints a warning that names the setting. The job still runs. ´job validate´,
-´job plan´, ´job run´ and ´apply´ print these warnings. ´job status´, the web UI and the Python
-client also show the warnings, except for keys that are set to their default value.
-
-## Top-level keys
-`
-
-func writeJobs(t *testing.T, b *strings.Builder) {
-	spec := jobfile.DefaultSpec()
-	spec.Tune, spec.Gates, spec.Deploy = jobfile.DefaultTune(), jobfile.DefaultGates(), jobfile.DefaultDeploy()
-	b.WriteString(backquoted(jobsIntroduction))
-	newKeyWriter(t, b).writeFile(reflect.ValueOf(spec), "##", [][2]string{
-		{"data", "Input data and columns"},
-		{"mask", "Masking student IDs"},
-		{"split", "Train, validation and test split"},
-		{"model", "Model architecture"},
-		{"train", "Training hyperparameters"},
-		{"mastered", "Mastery threshold"},
-		{"source", "Kafka, PostgreSQL and object storage sources"},
-		{"validate", "Data validation and drift"},
-		{"features", "Features"},
-		{"tune", "Hyperparameter search"},
-		{"cross_validate", "Cross-validation"},
-		{"gates", "Evaluation gates"},
-		{"register", "Model registry"},
-		{"deploy", "Deployment, canaries and rollback"},
-		{"schedule", "Cron schedule"},
-		{"stages", "Custom stages"},
-	})
-}
-
 const configurationIntroduction = `# Coordinator and worker configuration
 
 This page lists every key of the YAML files that ´cohort coordinator --config FILE´ and ´cohort worker --config FILE´ read.
@@ -155,44 +104,82 @@ func (w keyWriter) comment(of reflect.Type, suffix string) []string {
 // writeFile writes the key tables for a file. Each element of sections pairs a top-level key with a heading. Each of
 // these keys gets its own table, which is introduced by the doc comment of the key's type.
 func (w keyWriter) writeFile(file reflect.Value, level string, sections [][2]string) {
-	fields := map[string]int{}
-	writeHeader(w.b, "Key", "Type", "Default", "Description")
-	for k := range file.NumField() {
-		key := keyOf(file.Type().Field(k))
-		if fields[key] = k; !slices.ContainsFunc(sections, func(s [2]string) bool { return s[0] == key }) {
-			w.writeKey("", file, k)
-		}
-	}
+	rows := w.rowsOf("", file)
+	writeKeys(w.b, topLevelRows(rows, sections))
 	for _, s := range sections {
-		prefix, section := nested(s[0], file.Field(fields[s[0]]))
-		fmt.Fprintf(w.b, "\n%s %s (`%s`)\n\nThe `%[3]s` section %s\n", level, s[1], s[0], strings.Join(w.comment(section.Type(), ""), "\n\n"))
-		writeHeader(w.b, "Key", "Type", "Default", "Description")
-		for k := range section.NumField() {
-			w.writeKey(prefix, section, k)
+		w.writeHeading(file, level, s[0], s[1])
+		writeKeys(w.b, sectionRows(rows, s[0]))
+	}
+}
+
+// writeHeading writes the heading and the introduction of the section with the given top-level key.
+func (w keyWriter) writeHeading(file reflect.Value, level, key, heading string) {
+	for k := range file.NumField() {
+		if keyOf(file.Type().Field(k)) == key {
+			_, section := nested(key, file.Field(k))
+			text := strings.Join(w.comment(section.Type(), ""), "\n\n")
+			fmt.Fprintf(w.b, "\n%s %s (`%s`)\n\nThe `%[3]s` section %s\n", level, heading, key, text)
 		}
 	}
 }
 
-func (w keyWriter) writeKey(prefix string, parent reflect.Value, index int) {
+// A keyRow describes one key. Its default (preset) and its description (text) are Markdown.
+type keyRow struct{ path, kind, preset, text string }
+
+// within reports whether the row describes the key at path, or a key that is nested under it.
+func (r keyRow) within(path string) bool {
+	return r.path == path || strings.HasPrefix(r.path, path+".") || strings.HasPrefix(r.path, path+"[]")
+}
+
+func selectRows(rows []keyRow, keep func(keyRow) bool) []keyRow {
+	return slices.DeleteFunc(slices.Clone(rows), func(r keyRow) bool { return !keep(r) })
+}
+
+func sectionRows(rows []keyRow, key string) []keyRow {
+	return selectRows(rows, func(r keyRow) bool { return r.within(key) && r.path != key })
+}
+
+func topLevelRows(rows []keyRow, sections [][2]string) []keyRow {
+	return selectRows(rows, func(r keyRow) bool {
+		return !slices.ContainsFunc(sections, func(s [2]string) bool { return r.within(s[0]) })
+	})
+}
+
+func writeKeys(b *strings.Builder, rows []keyRow) {
+	writeHeader(b, "Key", "Type", "Default", "Description")
+	for _, r := range rows {
+		writeRow(b, codeList(r.path), r.kind, r.preset, r.text)
+	}
+}
+
+// rowsOf returns the rows of a struct's keys, including nested keys.
+func (w keyWriter) rowsOf(prefix string, section reflect.Value) (rows []keyRow) {
+	for k := range section.NumField() {
+		rows = append(rows, w.rowsOfField(prefix, section, k)...)
+	}
+	return rows
+}
+
+func (w keyWriter) rowsOfField(prefix string, parent reflect.Value, index int) (rows []keyRow) {
 	field, value := parent.Type().Field(index), parent.Field(index)
 	path := prefix + keyOf(field)
 	// Skip fields that users do not write. The listed keys hold file names, which the client adds for error messages.
 	if keyOf(field) == "-" || slices.Contains([]string{"data.events_name", "data.lookup.file_name", "split.file_name"}, path) {
-		return
+		return nil
 	}
 	text := w.comment(parent.Type(), "."+field.Name)[0]
 	text, preset, _ := strings.Cut(capitalize(strings.TrimPrefix(strings.TrimPrefix(text, "is "), "are ")), " Default: ")
 	prefix, section := nested(path, value)
 	if text != "" {
-		writeRow(w.b, codeList(path), typeName(field.Type), cmp.Or(strings.TrimSuffix(preset, "."), w.defaultOf(value)), text)
+		preset = cmp.Or(strings.TrimSuffix(preset, "."), w.defaultOf(value))
+		rows = append(rows, keyRow{path, typeName(field.Type), preset, text})
 	} else if !section.IsValid() {
 		w.t.Errorf("%s.%s needs a doc comment, which describes the key %s", parent.Type(), field.Name, path)
 	}
 	if section.IsValid() {
-		for k := range section.NumField() {
-			w.writeKey(prefix, section, k)
-		}
+		rows = append(rows, w.rowsOf(prefix, section)...)
 	}
+	return rows
 }
 
 func keyOf(field reflect.StructField) string {

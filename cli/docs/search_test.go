@@ -62,6 +62,7 @@ func TestSearch_FindsGeneratedPages(t *testing.T) {
 	pages := docs.Pages()
 	for query, want := range map[string]string{
 		"batch size": "jobs#training-hyperparameters-train", "gradient clipping": "jobs#training-hyperparameters-train",
+		"common keys": "jobs#common-keys", "weight decay": "jobs#train-for-experts", "train.cycle_mult": "jobs#train-for-experts",
 		"worker configuration": "configuration#worker-configuration-file", "disk full": "alerts#disk-full",
 	} {
 		matches := docs.Search(pages, query)
