@@ -38,7 +38,7 @@ func (p *program) jobHistory(c *cli.Context) error {
 			ran, reused := startedAndReusedStages(j)
 			return []string{
 				j.ID, scheduledAt(j), string(j.Status), runDuration(j, now), valueOrDash(strings.Join(ran, ",")), valueOrDash(strings.Join(reused, ",")),
-				bestAUC(j), valueOrDash(oneLine(describeRun(j.Reason, j.PostponeReason(), ""))),
+				bestAUC(j), valueOrDash(oneLine(describeRun(j.Reason, whyNotPromoted(j), ""))),
 			}
 		})
 }

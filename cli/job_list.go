@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -46,21 +49,30 @@ func (p *program) jobListCommand() *cli.Command {
 			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
 				return []string{
 					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), timeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
-					valueOrDash(oneLine(describeRun(j.Reason, j.PostponeReason(), j.SkipReason()))),
+					valueOrDash(oneLine(describeRun(j.Reason, whyNotPromoted(j), j.SkipReason()))),
 				}
 			})
 	})
 }
 
-// describeRun returns the reason for a job's status, or else why the job postponed its promotion or skipped its training.
-func describeRun(reason, postponed, skipped string) string {
-	if reason == "" && postponed != "" {
-		return "not promoted: " + postponed
+// describeRun returns the reason for a job's status, or else why the job did not promote its version or skipped its training.
+func describeRun(reason, notPromoted, skipped string) string {
+	var notes []string
+	if notPromoted != "" {
+		notes = append(notes, "not promoted: "+notPromoted)
 	}
-	if reason != "" || skipped == "" {
-		return reason
+	if skipped != "" {
+		notes = append(notes, "training skipped: "+skipped)
 	}
-	return "training skipped: " + skipped
+	return cmp.Or(reason, strings.Join(notes, "; "))
+}
+
+// whyNotPromoted returns the reason why a job's promotion was refused or postponed, or "".
+func whyNotPromoted(j wire.JobView) (why string) {
+	if string(j.Result["promoted"]) == "false" {
+		_ = json.Unmarshal(j.Result["why"], &why) // a custom stage's result may have other keys
+	}
+	return why
 }
 
 func epochOf(j wire.JobView) string {

@@ -23,11 +23,20 @@ func findBlockingRollouts(in Input, add func(string, problem)) {
 			add(jobfile.WhenSkipped, problem{
 				key: s.Name + "/" + d.Model, labels: map[string]string{"schedule": s.Name, "job": s.Name, "model": d.Model},
 				text: fmt.Sprintf("the rollout of %s@%d has held back %d runs of schedule %s", d.Model, d.Next, held, s.Name),
-				todo: fmt.Sprintf(`End it with "cohort deploy promote %s" or "cohort deploy rollback %[1]s", then run "cohort schedule trigger %s"`,
-					d.Model, s.Name),
+				todo: adviseOnRollout(in.View, d) + fmt.Sprintf(`, then run "cohort schedule trigger %s"`, s.Name),
 			})
 		}
 	}
+}
+
+// adviseOnRollout says how to end a rollout. It does not suggest a rollback that would stall an erasure.
+func adviseOnRollout(v View, d *wire.Deployment) string {
+	for _, j := range v.JobsNamed(nil, wire.RetrainingName(d.Model), 1) {
+		if j.Submitted <= d.Started && d.Started <= j.Ended {
+			return fmt.Sprintf(`An erasure needs this version. Finish its rollout with "cohort deploy promote %s"`, d.Model)
+		}
+	}
+	return fmt.Sprintf(`End it with "cohort deploy promote %s" or "cohort deploy rollback %[1]s"`, d.Model)
 }
 
 // countHeldRuns counts the runs of a schedule that gave way to a deployment's current rollout.
