@@ -273,8 +273,8 @@ func (d *day) forget() {
 		_, err := d.API.Erasure(d.ctx, "ada")
 		return err == nil
 	})
-	d.enter("erasure", "cohort student certificate ID --to FILE", "ID", "ada", "FILE", "ada.json")
-	d.enter("erasure", "cohort student certificate verify FILE --id ID", "ID", "ada", "FILE", "ada.json")
+	d.enter("erasure-certificates", "cohort student certificate ID --to FILE", "ID", "ada", "FILE", "ada.json")
+	d.enter("erasure-certificates", "cohort student certificate verify FILE --id ID", "ID", "ada", "FILE", "ada.json")
 }
 
 // holdsEach checks that the attempt log contains each of the IDs exactly once.
