@@ -126,8 +126,9 @@ func (a *api) sendTable(w http.ResponseWriter, r *http.Request, table export.Tab
 	}
 	w.Header().Set("Content-Type", predictionFormats[format])
 	w.Header().Set(wire.HeaderDataset, download.Dataset)
+	ctx := r.Context()
 	a.streamDownload(w, r, download.Content, func(out io.Writer) error {
-		return export.Write(r.Context(), out, table, format, erased)
+		return export.Write(ctx, out, table, format, erased)
 	})
 	return nil
 }

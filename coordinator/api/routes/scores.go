@@ -63,8 +63,9 @@ func (a *api) getScores(w http.ResponseWriter, r *http.Request) error {
 	parts := scores.Parts{Blobs: a.Blobs, Hashes: hashes, Erased: erased}
 	format = cmp.Or(format, set.Format)
 	w.Header().Set("Content-Type", predictionFormats[format])
+	ctx := r.Context()
 	a.streamDownload(w, r, "scores of job "+j.ID, func(out io.Writer) error {
-		_, err := parts.Export(r.Context(), out, format)
+		_, err := parts.Export(ctx, out, format)
 		return err
 	})
 	return nil
