@@ -20,8 +20,11 @@ func TestStudentMask_ReadsArgumentsStdinAndFiles(t *testing.T) {
 	}{
 		"arguments": {"", ada + "\n" + twelve + "\n" + m.Mask("100000") + "\n", []string{" ada", "12.0", "1e+05"}},
 		"stdin":     {"\ufeffada\r\n\n12\nada", ada + "\n\n" + twelve + "\n" + ada + "\n", nil},
-		"file":      {"", "student,masked\nada," + ada + "\n12.0," + twelve + "\n'-x," + m.Mask("-x") + "\n", []string{"--file", roster, "--column", "pupil"}},
-		"detected":  {"", ada + "\n", []string{"--file", write(t, "ids.csv", "user_id\nada\n"), "-o", "text"}},
+		"file": {
+			"", "student,masked\nada," + ada + "\n12.0," + twelve + "\n'-x," + m.Mask("-x") + "\n",
+			[]string{"--file", roster, "--column", "pupil"},
+		},
+		"detected": {"", ada + "\n", []string{"--file", write(t, "ids.csv", "user_id\nada\n"), "-o", "text"}},
 	} {
 		got := cohort(t, c.stdin, env, append([]string{"student", "mask", "--key", "env:MASK_KEY"}, c.args...)...)
 		if got.code != 0 || got.out != c.want {
