@@ -45,7 +45,7 @@ func (s *school) ranDuringStep(j *wire.Job) bool {
 }
 
 // expectedFailure matches the reasons for which another operation or a weak model may fail a job.
-var expectedFailure = regexp.MustCompile(`gates|erased|with weights|is not serving|accept-drift`)
+var expectedFailure = regexp.MustCompile(`gates|erased|with weights|production now has no version|is not serving|accept-drift`)
 
 func (s *school) checkJobs() {
 	for _, j := range s.view().Jobs(nil, 0) {

@@ -2,9 +2,9 @@ package placement
 
 import (
 	"fmt"
-	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cron"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -63,8 +63,8 @@ func findWeightsReader(v *state.View, version *wire.ModelVersion) string {
 
 // describeCutoff says when the replacement of a version with a deadline begins.
 func describeCutoff(v *state.View, version *wire.ModelVersion) string {
-	format := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-	return fmt.Sprintf("%s (the deadline is %s)", format(cutoffOf(v, version)), format(version.Remaining.Deadline))
+	utc, _ := cron.Zone("UTC") // always exists
+	return fmt.Sprintf("%s (the deadline is %s)", cron.Text(cutoffOf(v, version), utc), cron.Text(version.Remaining.Deadline, utc))
 }
 
 // whyWeightsAreKept is whyWeightsRemain for a version that has a deadline, and is neither serving nor in production. It returns ""
