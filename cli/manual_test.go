@@ -73,6 +73,8 @@ func TestManual_ExamplesRun(t *testing.T) {
 		return strings.Fields(cohort(t, "", nil, list, "list", "-q", "--addr", url).out + " none")[0]
 	}
 	item := strings.Fields(cohort(t, "", nil, "model", "items", "dkt", "-q", "--addr", url).out + " none")[0]
+	studentFiles := strings.NewReplacer(
+		"inactive.txt", write(t, "inactive.txt", "dormant\n"), "--to certificates", "--to "+dir, "ada.json", dir+"/ada.json")
 	ran := 0
 	for _, p := range docs.Pages() {
 		if p.Name == "sizing" { // see TestManual_SizingGuideLeadsToNumberOfWorkers
@@ -93,10 +95,12 @@ func TestManual_ExamplesRun(t *testing.T) {
 				continue
 			}
 			line = strings.Replace(line, "resolve algebra q17", "resolve dkt "+item, 1)
+			line = studentFiles.Replace(line)
 			line, output, _ := strings.Cut(line, " > ")
 			words := strings.Fields(strings.NewReplacer("riiid train.csv", "riiid "+presetSamples+"/riiid/train.csv", "log.csv", events, "score algebra", "score dkt", "items algebra", "items dkt", "scores.parquet", dir+"/scores.parquet", "answers.csv", dir+"/answers.csv", "/mnt/backup/cohort/", dir+"/backup/", "train.yaml", dir+"/train.yaml", "JOB", first("job"), "revoke ID", "revoke "+first("token")).Replace(line))[1:]
 			o := cohort(t, "", []string{"COHORT_ADDR=" + url}, words...)
-			if o.code != 0 {
+			isUnsigned := o.code == 5 && strings.Contains(o.err, "missing certificate") // as the page says, signing takes time
+			if o.code != 0 && !isUnsigned {
 				t.Errorf("%s: %s: exit code %d\n%s%s", p.Name, line, o.code, o.out, o.err)
 			}
 			if output != "" { // the command prints a job file template; fill in the log's path, as a reader would

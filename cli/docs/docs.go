@@ -28,7 +28,7 @@ func contents() (parts []string, topics [][]string) {
 			"features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
 			"operations", "retention", "capacity", "sizing", "memory", "backup", "upgrades", "older-upgrades", "early-upgrades",
-			"monitoring", "gpu-monitoring", "erasure", "erasure-certificates", "student-export", "bad-export", "corrections", "troubleshooting",
+			"monitoring", "gpu-monitoring", "student-export", "erasure", "erasure-certificates", "bad-export", "corrections", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
 		{"histories", "stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security", "compatibility"},
