@@ -98,9 +98,12 @@ func TestManual_ExamplesRun(t *testing.T) {
 			line = studentFiles.Replace(line)
 			line, output, _ := strings.Cut(line, " > ")
 			words := strings.Fields(strings.NewReplacer("riiid train.csv", "riiid "+presetSamples+"/riiid/train.csv", "log.csv", events, "score algebra", "score dkt", "items algebra", "items dkt", "scores.parquet", dir+"/scores.parquet", "answers.csv", dir+"/answers.csv", "/mnt/backup/cohort/", dir+"/backup/", "train.yaml", dir+"/train.yaml", "JOB", first("job"), "revoke ID", "revoke "+first("token")).Replace(line))[1:]
-			o := cohort(t, "", []string{"COHORT_ADDR=" + url}, words...)
-			isUnsigned := o.code == 5 && strings.Contains(o.err, "missing certificate") // as the page says, signing takes time
-			if o.code != 0 && !isUnsigned {
+			var o outcome
+			poll.Until(t, "the certificates that the example needs", func() bool {
+				o = cohort(t, "", []string{"COHORT_ADDR=" + url}, words...)
+				return !strings.Contains(o.err, "missing certificate")
+			})
+			if o.code != 0 {
 				t.Errorf("%s: %s: exit code %d\n%s%s", p.Name, line, o.code, o.out, o.err)
 			}
 			if output != "" { // the command prints a job file template; fill in the log's path, as a reader would
