@@ -325,6 +325,7 @@ func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error
 	c := n.cfg
 	m := n.membershipConfig()
 	m.Plan = plan
+	m.Serves = n.leader.Leads
 	if c.Stream != nil {
 		n.streams, err = joblogs.Open(ctx, joblogs.Config{
 			ID: c.ID, Server: c.Stream, Consensus: n.consensus, State: n.core.State, Leads: n.leader.Leads, Log: n.core.Log,

@@ -17,7 +17,7 @@ func (n *Node) outageConfig() watch.OutageConfig {
 	}
 }
 
-// findOutage returns nil unless this coordinator is a voter, and knows of no leader even through the other voters.
+// findOutage returns nil unless this coordinator is a voter, and knows of no working leader even through the other voters.
 func (n *Node) findOutage(ctx context.Context) *alert.Outage {
 	m := n.members.Majority()
 	if m == nil || m.Excluded {

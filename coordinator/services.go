@@ -47,7 +47,7 @@ func (n *Node) openServices() {
 		n.gateway.Declare().Named("gateway"),
 		n.members.Declare().Named("membership"),
 		n.members.HandOver(membership.Health{
-			CheckIndex: n.gateway.Attempts.CheckIndex, DiskFault: n.disk.Fault, Serves: n.leader.Leads, StuckAfter: stuckStalls * n.cfg.Timings.Stall(),
+			CheckIndex: n.gateway.Attempts.CheckIndex, DiskFault: n.disk.Fault, StuckAfter: stuckStalls * n.cfg.Timings.Stall(),
 		}).Named("hand-over"),
 		{Name: "corruption", Run: []func(context.Context){n.watchCorruption}},
 		keys.New(keys.Config{

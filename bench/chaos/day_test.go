@@ -373,8 +373,11 @@ func (d *day) fillDisks() {
 		_, err := d.app.SendAttempts(ctx, "", "student-0", []wire.Attempt{{ID: fmt.Sprint("attempt-", d.sent.Add(1)), Skill: "0"}})
 		return err != nil
 	})
+	var report string
+	defer func() { d.t.Logf("cohort doctor with full disks:\n%s", report) }()
 	d.pollCommand("the coordinators say why they take no writes", func() bool {
-		return strings.Contains(d.shell("cohort doctor || true"), "the disk of c1, c2, c3 is full")
+		report = d.shell("cohort doctor || true")
+		return strings.Contains(report, "the disk of c1, c2, c3 is full")
 	})
 	sleep.For(d.ctx, time.Duration(number(d.t, "COHORT_FULL", 0))*time.Second)
 	start := time.Now()

@@ -20,7 +20,6 @@ const handOverInterval = 500 * time.Millisecond
 type Health struct {
 	CheckIndex func() error  // fails while the attempt index is being rebuilt
 	DiskFault  func() error  // fails while writes stall or fail; it never blocks
-	Serves     func() bool   // whether the leader has begun to serve requests
 	StuckAfter time.Duration // how long a leader may make no progress
 }
 
@@ -80,7 +79,7 @@ func (n *Node) stepDownWhileStuck(ctx context.Context, h Health) {
 			continue
 		}
 		applied, waiting := n.Consensus.Backlog()
-		stuck := last.update(term, applied, waiting || !h.Serves())
+		stuck := last.update(term, applied, waiting || !n.Serves())
 		reason := h.DiskFault()
 		if reason == nil && stuck > h.StuckAfter {
 			reason = fmt.Errorf("no log entry was applied for %v", h.StuckAfter)

@@ -20,13 +20,20 @@ const (
 	statusTimeout = 500 * time.Millisecond
 )
 
-// countMajority counts the responsive voters whenever this node knows no leader, until ctx ends. It polls them because
-// gossip takes several seconds to detect a failure.
+// countMajority counts the responsive voters whenever this node knows no leader, or was elected but does not serve yet.
+// It runs until ctx ends. It polls the voters because gossip takes several seconds to detect a failure.
 func (n *Node) countMajority(ctx context.Context) {
 	for {
 		term := n.Consensus.LeaderTerm() // get this before reading the leader, so that no change is missed
-		if id, _ := n.Consensus.Leader(); id == "" {
-			n.majority.Store(n.countCoordinators(ctx))
+		id, _ := n.Consensus.Leader()
+		elected := id == n.ID && !n.Serves()
+		if id == "" || elected {
+			voters, err := n.Consensus.Voters()
+			if err != nil { // Raft is shutting down
+				n.majority.Store(nil)
+				return
+			}
+			n.majority.Store(n.countCoordinators(ctx, voters, elected))
 			if !sleep.For(ctx, countInterval) {
 				return
 			}
@@ -41,12 +48,9 @@ func (n *Node) countMajority(ctx context.Context) {
 	}
 }
 
-// countCoordinators polls all voters concurrently. It returns nil while Raft is shutting down.
-func (n *Node) countCoordinators(ctx context.Context) *Majority {
-	ids, err := n.Consensus.Voters()
-	if err != nil {
-		return nil
-	}
+// countCoordinators polls all voters concurrently. If this node was elected, it returns nil unless a quorum is lacking,
+// because the node may only be replaying its log. A voter with a full disk can still vote, but cannot store the leader's first entry.
+func (n *Node) countCoordinators(ctx context.Context, ids []string, elected bool) *Majority {
 	others := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == n.ID })
 	replies := n.queryStatus(ctx, others)
 	m := &Majority{Up: len(ids) - len(others) + len(replies), Voters: len(ids), Excluded: len(others) == len(ids)}
@@ -55,7 +59,8 @@ func (n *Node) countCoordinators(ctx context.Context) *Majority {
 	}
 	for id, s := range replies {
 		m.Others = append(m.Others, id)
-		if s.Leader != "" && len(s.Peers) > 1 { // a coordinator that has lost its data may lead a cluster of its own
+		followsOther := s.Leader != "" && s.Leader != n.ID
+		if followsOther && len(s.Peers) > 1 { // a coordinator that has lost its data may lead a cluster of its own
 			m.Excluded = true
 		}
 		if s.DiskFull {
@@ -63,6 +68,9 @@ func (n *Node) countCoordinators(ctx context.Context) *Majority {
 		}
 	}
 	slices.Sort(m.Full)
+	if elected && m.HasQuorum() {
+		return nil
+	}
 	return m
 }
 
@@ -90,15 +98,18 @@ func (n *Node) queryStatus(ctx context.Context, ids []string) map[string]wire.St
 	return replies
 }
 
-// Majority describes how many voters respond while no leader is known.
+// Majority describes how many voters respond while no leader serves.
 type Majority struct {
 	Up     int      // number of responding voters, including this coordinator
 	Voters int      // 0 if this coordinator belongs to no cluster yet
-	Full   []string // IDs of the voters whose disk is full, which cannot take part in an election
+	Full   []string // IDs of the voters whose disk is full, which cannot store log entries
 	Others []string // IDs of the other responding voters
-	// Excluded means that the cluster may work without this coordinator: it is not a voter, or another voter has a leader.
+	// Excluded means that the cluster may work without this coordinator: it is not a voter, or a voter follows another leader.
 	Excluded bool
 }
+
+// HasQuorum reports whether enough voters respond and can write.
+func (m Majority) HasQuorum() bool { return m.Up-len(m.Full) > m.Voters/2 }
 
 // Reason explains why there is no leader.
 func (m Majority) Reason() string {
@@ -109,7 +120,7 @@ func (m Majority) Reason() string {
 	case m.Up < needed:
 		return fmt.Sprintf("%d of %d coordinators up, %d needed", m.Up, m.Voters, needed)
 	}
-	if m.Up-len(m.Full) < needed {
+	if !m.HasQuorum() {
 		return fmt.Sprintf("%d of %d coordinators up, %d needed that can write: the disk of %s is full", m.Up, m.Voters, needed, strings.Join(m.Full, ", "))
 	}
 	return fmt.Sprintf("no leader is known: an election is in progress, and %d of %d coordinators are up", m.Up, m.Voters)

@@ -32,6 +32,7 @@ type Config struct {
 	DataDir            string // if empty, everything is kept in memory
 	Keys               *atrest.Keyring
 	DiskFull           func() bool
+	Serves             func() bool // whether this node has begun to serve requests as the leader
 
 	Contacts []string // API addresses of other coordinators, through which this node joins their cluster
 	// JoinToken returns a join token for the cluster of Contacts. The coordinator needs the token if it has
@@ -66,7 +67,7 @@ type Node struct {
 	rejoinPlan *rejoin.Plan                   // how to rejoin an older cluster; set before superseded is closed
 	older      atomic.Pointer[http.Transport] // uses the older cluster's certificate; see olderClient
 	claimed    atomic.Pointer[time.Time]      // see isClaimed
-	majority   atomic.Pointer[Majority]       // nil while a leader is known
+	majority   atomic.Pointer[Majority]       // see Majority
 	meta       gossip.Meta                    // as last published; accessed only by maintain's goroutine
 }
 
@@ -122,7 +123,8 @@ func (n *Node) Declare() service.Service {
 	return service.Service{Run: run}
 }
 
-// Majority returns how many voters respond, or nil while a leader is known.
+// Majority returns how many voters respond, or nil while a leader is known. A new leader that lacks the quorum to
+// commit its first entry also returns the count.
 func (n *Node) Majority() *Majority { return n.majority.Load() }
 
 // Events returns gossip's channel of membership changes, or nil if gossip is disabled.

@@ -216,3 +216,31 @@ func TestReadsWithPOST_VerifyTheLeadership(t *testing.T) {
 		}
 	})
 }
+
+// An election needs no new log entry, so coordinators with full disks can elect a leader that never commits anything.
+func TestSickDisk_IsReportedByLeaderThatCannotCommit(t *testing.T) {
+	t.Parallel()
+	var loses atomic.Bool
+	withMachines(t, 3, func(t *testing.T, w *simCluster, m machines) {
+		loses.Store(true)
+		for _, one := range m {
+			one.full.Store(true)
+		}
+		w.stopCoordinator("c1", false)
+		w.startCoordinator("c1")
+		sleep(time.Minute)
+		for _, id := range coordinatorIDs {
+			_, err := w.through(id).Nodes(t.Context())
+			want := "the disk of c1, c2, c3 is full"
+			if err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("error through %s = %v, want %q", id, err, want)
+			}
+		}
+		loses.Store(false)
+		for _, one := range m {
+			one.full.Store(false)
+		}
+		api := w.through("c1")
+		w.await("a write", time.Minute, func() bool { return writes(t.Context(), api) })
+	}, func(c *coordinator.Config) { c.Raft = lossyTransport{c.Raft.(raftTransport), &loses} })
+}

@@ -86,7 +86,7 @@ func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 // lacksQuorum reports whether this node knows that too few coordinators are available to elect a leader.
 func (a *api) lacksQuorum() bool {
 	m := a.Election.Majority()
-	return m != nil && m.Up-len(m.Full) <= m.Voters/2
+	return m != nil && !m.HasQuorum()
 }
 
 // markLeaderChange returns a handler that sets headerLeaderChanged if h fails because this node lost the leadership.
