@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"cohort/coordinator/jobfile"
 )
 
@@ -88,7 +90,23 @@ func (p *program) variables(c *call) map[string]string {
 		name := f.Names()[0]
 		m[name] = p.env[variableOf(name)]
 	}
+	for _, f := range c.commandLineOnlyFlags() {
+		delete(m, f.Names()[0])
+	}
 	return m
+}
+
+// commandLineOnlyFlags returns the flags of a command that ignore the environment, because their variables are meant for
+// other commands. Above all, a COHORT_FILE that was set for "student mask" must not erase the file's students.
+func (c *call) commandLineOnlyFlags() []cli.Flag {
+	command := c.name()
+	switch {
+	case command == "cohort student forget", command == "cohort student certificate":
+		return studentListFlags()
+	case strings.HasPrefix(command, "cohort bench ") && flagOf(c.leaf(), "preset") != nil:
+		return logMappingFlags()
+	}
+	return nil
 }
 
 func (c *call) hasAny(names []string) bool {
