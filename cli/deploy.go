@@ -159,7 +159,7 @@ func noteOf(d wire.DeploymentView, v wire.DeployedVersion) string {
 	role := ""
 	switch v.Version {
 	case d.Next:
-		role = "on its way"
+		role = "being rolled out"
 	case d.Previous:
 		role = "kept for a rollback"
 	}

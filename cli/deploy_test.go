@@ -48,7 +48,7 @@ func TestDeploy_PrintsStatusAndList(t *testing.T) {
 	run := func(args ...string) outcome { return cohort(t, "", nil, append(args, "--addr", url)...) }
 	want := `rasch  shifting  canary: a step
 VERSION  TRAFFIC  READY  REQUESTS  ERRORS  P99     CALIBRATION   AUC    NOTE
-rasch@2  10 %     1/2    200       0.50 %  3.1 ms  0.025 of 120  0.750  on its way: lost its worker (lease)
+rasch@2  10 %     1/2    200       0.50 %  3.1 ms  0.025 of 120  0.750  being rolled out: lost its worker (lease)
 rasch@1  90 %     2/2    -         -       -       -             -      -
 `
 	if d := cmp.Diff(want, run("deploy", "status", "rasch").out); d != "" {

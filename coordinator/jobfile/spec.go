@@ -159,12 +159,11 @@ type ModelSpec struct {
 	// Embed is the embedding size (`dkt` only). For a very large number of skills, use the value `direct`, which omits the
 	// embedding layer.
 	Embed Embed `yaml:"embed" json:"embed"`
-	// Hidden is the hidden size: the number of units per layer. For `rekt` the default is 32, and the value must be a
-	// multiple of 32 up to 1024.
+	// Hidden is the hidden size: the number of units per layer. For `rekt`, it must be a multiple of 32 up to 1024.
 	Hidden int `yaml:"hidden" json:"hidden"`
 	// Layers is the number of recurrent layers (`dkt` only).
 	Layers int `yaml:"layers" json:"layers"`
-	// Dropout is the dropout rate: the fraction of units dropped in each training step. For `rekt` the default is 0.3.
+	// Dropout is the dropout rate: the fraction of units dropped in each training step.
 	Dropout float64 `yaml:"dropout" json:"dropout"`
 	// Inputs are the input features besides skill and answer (`dkt` only): `difficulty` (of the item) and `elapsed`
 	// (response time).
@@ -202,7 +201,7 @@ type TrainSpec struct {
 	LR float64 `yaml:"lr" json:"lr"`
 	// WeightDecay is the weight decay (regularization) of the `adamw` optimizer.
 	WeightDecay float64 `yaml:"weight_decay" json:"weight_decay"`
-	// Schedule is the learning rate schedule: `constant`, `cosine` or `falling`. With `falling`, the default for `rekt`,
+	// Schedule is the learning rate schedule: `constant`, `cosine` or `falling`. With `falling`,
 	// the rate decays to 0 over all epochs. With the other two, the defaults of `rekt` become `lr: 0.002`, `batch: 64`,
 	// `epochs: 200` and `patience: 10`; see `cohort docs tuning`.
 	Schedule string `yaml:"schedule,omitempty" json:"schedule"`
@@ -216,7 +215,7 @@ type TrainSpec struct {
 	// Clip is the threshold for gradient clipping: the maximum global L2 norm of the gradient. 0 disables clipping.
 	Clip float64 `yaml:"clip" json:"clip"`
 	// Patience controls early stopping: training stops after this number of epochs without improvement. A value of 0
-	// disables early stopping, and is the default for `rekt`.
+	// disables early stopping.
 	Patience int `yaml:"patience" json:"patience"`
 	// MinDelta is the minimum increase in validation AUC that early stopping counts as an improvement.
 	MinDelta float64 `yaml:"min_delta" json:"min_delta"`
@@ -247,7 +246,7 @@ type TrainSpec struct {
 	// BatchScaling determines the batch size for `rekt` if `train.batch` is not set. `large` uses up to 256 sequences for
 	// each full million training answers, between 32 and 1,280, and leaves at least 450 steps in the first six epochs. Its
 	// default learning rate grows with the square root of the batch size, up to 0.06. A batch above 32, even one that the job
-	// sets, also gets a warm-up and other betas for Adam. `auto`, the previous default, uses a
+	// sets, also gets a warm-up and other betas for Adam. `auto` uses a
 	// quarter of that batch size. `fixed` uses at most 32 sequences. Default: `large`, or `auto` if the job sets
 	// `train.lr`, or searches `train.lr` or `train.batch`.
 	//

@@ -68,11 +68,6 @@ func (v *View) Exports() *ExportList {
 	return list
 }
 
-// ExportsWith is ExportList.With for a single student.
-func (v *View) ExportsWith(student *wire.ForgottenStudent) []wire.Export {
-	return v.Exports().With(student)
-}
-
 // With returns the exports that may contain a student whose erasure is finished, oldest first. Repeated exports share an entry.
 func (l *ExportList) With(student *wire.ForgottenStudent) (all []wire.Export) {
 	for _, series := range l.series {

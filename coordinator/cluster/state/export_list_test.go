@@ -28,7 +28,7 @@ func (l *log) studentErasedNext(masked string) *wire.ForgottenStudent {
 func (l *log) checkExports(student *wire.ForgottenStudent, want ...string) {
 	l.t.Helper()
 	var got []string
-	for _, e := range l.s.Read().ExportsWith(student) {
+	for _, e := range l.s.Read().Exports().With(student) {
 		text := strings.TrimSpace(e.Pipeline + ": " + e.Location + " " + e.Content)
 		if r := e.Repeated; r != nil {
 			text += fmt.Sprintf(", %d until %s in %s", r.Count, r.LastJob, r.LocationPrefix)

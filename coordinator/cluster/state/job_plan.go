@@ -132,6 +132,9 @@ func whyNotCached(kind stagekind.Kind) string {
 	return "results of a stage of kind " + string(kind) + " are not cached"
 }
 
+// jobFileKeys turns the paths in a tuning stage's base settings into the keys of the job file.
+var jobFileKeys = strings.NewReplacer("train.train.", "train.", "train.model.", "model.")
+
 // describeChanges describes what has changed since the same stage last ran in a job of the same name.
 func (p *planner) describeChanges(s *wire.Stage, inputs map[string]string) string {
 	old := p.findLastStage(s.Name)
@@ -150,7 +153,9 @@ func (p *planner) describeChanges(s *wire.Stage, inputs map[string]string) strin
 			changed = append(changed, "input "+name)
 		}
 	}
-	changed = append(changed, differingPaths("", old.Settings, s.Settings)...)
+	for _, path := range differingPaths("", old.Settings, s.Settings) {
+		changed = append(changed, jobFileKeys.Replace(path))
+	}
 	const maxListed = 4
 	if len(changed) > maxListed {
 		changed = append(changed[:maxListed], fmt.Sprintf("%d more", len(changed)-maxListed))

@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestExportsWith_ListsExportsMadeBeforeErasureRequest(t *testing.T) {
+func TestExportList_ListsExportsMadeBeforeErasureRequest(t *testing.T) {
 	t.Parallel()
 	l := newLog(t)
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: stagekind.BatchScores})
@@ -23,7 +23,7 @@ func TestExportsWith_ListsExportsMadeBeforeErasureRequest(t *testing.T) {
 	l.must(wire.CmdRecordDownload, wire.RecordDownload{Job: "late", Dataset: "gone"})
 
 	got := map[string]int{}
-	for _, e := range l.s.Read().ExportsWith(student) {
+	for _, e := range l.s.Read().Exports().With(student) {
 		got[e.Job+" "+e.Location]++
 	}
 	if diff := cmp.Diff(map[string]int{"early s3://lake/weekly/early.csv": 1, "early download": 1}, got); diff != "" {

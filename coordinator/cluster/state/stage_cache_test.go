@@ -266,3 +266,18 @@ func TestAssignments_IncludePreviousExtraction(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestPlanStages_NamesBaseSettingsOfSearchByTheirKeys(t *testing.T) {
+	t.Parallel()
+	l := newLog(t)
+	l.node("a", "s-a", 1)
+	before := chain("one", `{"train":{"model":{"hidden":32},"train":{"lr":1}}}`)
+	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "p"}, Stages: before})
+	l.run("j")
+	after := chain("one", `{"train":{"model":{"hidden":64},"train":{"lr":2}}}`)
+	planned := state.PlanStages(l.s.Read(), "p", after)
+	want := "input reference, model.hidden, train.lr changed since j"
+	if got := planned[1].Why; got != want {
+		t.Errorf("reason = %q, want %q", got, want)
+	}
+}

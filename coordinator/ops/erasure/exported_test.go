@@ -54,7 +54,7 @@ func (c *cluster) checkListedPipelines(student string, want ...string) {
 			continue
 		}
 		var got []string
-		for _, e := range v.ExportsWith(record) {
+		for _, e := range v.Exports().With(record) {
 			got = append(got, e.Pipeline)
 		}
 		if !slices.Equal(got, want) {
