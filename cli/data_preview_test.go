@@ -53,3 +53,13 @@ func TestDataImportPreview_RejectsBadInput(t *testing.T) {
 	cohort(t, "", unreachable, "data", "import", "--preview", log).expect(t, 1, "log.csv, row 3")
 	cohort(t, "", unreachable, "data", "import", "--preview", "sha256:"+strings.Repeat("0", 64)).expect(t, 2, "local file")
 }
+
+func TestPreview_WarnsOfRepeatedAnswersInAFourLineFile(t *testing.T) {
+	t.Parallel()
+	const student = "6\n21,21,22,22,23,24\n5,6,5,7,6,7\n1,1,0,0,1,0\n"
+	log := write(t, "log.csv", strings.Repeat(student, 20))
+	o := cohort(t, "", unreachable, "data", "import", "--preview", log)
+	if want := "inflate the AUC"; !strings.Contains(o.out+o.err, want) {
+		t.Errorf("got %+v, want a warning with %q", o, want)
+	}
+}

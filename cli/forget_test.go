@@ -150,7 +150,7 @@ func TestErasure_RemovesStudentFromFilesAndModels(t *testing.T) {
 	}
 
 	f.start()
-	f.run("operator", "snapshot", "restore", backups, "--snapshot", before)
+	f.run("operator", "snapshot", "restore", backups, "--snapshot", before).expect(t, 0, "repeat that erasure")
 	f.checkGone(student)
 	f.checkRuns(hers, other)
 

@@ -61,6 +61,7 @@ func TestPipeline_PromotesOnlyBetterModels(t *testing.T) {
 	scrape(t, url+"/metrics",
 		`cohort_model_version{model="dkt",stage="production"} 1`, `cohort_evaluation_gate_passed{gate="accuracy",model="dkt"} 1`,
 		`cohort_evaluation_gate_passed{gate="auc",model="dkt"} 0`, `cohort_evaluation_auc{model="dkt",of="baseline"} 0.`)
+	scrape(t, url+"/api/2.0/mlflow/model-versions/get?name=dkt&version=3", `"key":"cohort.gates","value":"auc 0.`)
 	shown := cohort(t, "", nil, "model", "list", "--addr", url)
 	shown.expect(t, 0, "")
 	if !strings.Contains(shown.out, "dkt") {

@@ -123,6 +123,10 @@ func (s *scoringCluster) get(path string) (status int, body []byte) {
 	if body, err = io.ReadAll(response.Body); err != nil {
 		s.t.Fatal(err)
 	}
+	isDownload := response.StatusCode == http.StatusOK && strings.Contains(path, "/scores")
+	if isDownload && !response.Uncompressed {
+		s.t.Errorf("%s: got a plain response, want gzip", path)
+	}
 	return response.StatusCode, body
 }
 

@@ -37,3 +37,15 @@ old     0    L4    -            -                    -
 		t.Errorf("output with -q = %q, want only the IDs", o.out)
 	}
 }
+
+func TestNodeStatus_ShowsGPUAllocation(t *testing.T) {
+	t.Parallel()
+	n := wire.NodeView{Node: wire.Node{ID: "w", GPUs: []wire.GPU{{Name: "L4"}}}}
+	n.Resources.GPUs[0] = 100
+	n.Used.GPUs[0] = 25
+	_, url := newFake(t, map[string][]any{"GET /v1/nodes/w": {n}})
+	o := cohort(t, "", nil, "node", "status", "w", "--addr", url)
+	if want := "25 % allocated"; !strings.Contains(o.out, want) {
+		t.Errorf("got %+v, want the text %q", o, want)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -245,4 +246,26 @@ func (c *markedCluster) certifiedExports() (all []string) {
 		all = append(all, e.Location+": "+table)
 	}
 	return all
+}
+
+// Behind an HTTP/1.0 proxy, only the gzip trailer shows that a download is complete.
+func TestDownloads_HaveAGzipTrailer(t *testing.T) {
+	t.Parallel()
+	url := startCluster(t, 1).URL()
+	log, _ := exportedLog("s0")
+	file := exportingPipeline(t, "framed", log, "")
+	job := final(t, cohort(t, "", nil, "job", "run", file, "-o", "json", "--addr", url))
+	for _, path := range []string{
+		"/v1/datasets/" + outputOf(job, "validate", "dataset") + "/answers",
+		"/v1/jobs/" + job.ID + "/predictions",
+	} {
+		r, err := http.Get(url + path + "?format=csv")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = r.Body.Close() // only the headers matter
+		if !r.Uncompressed {
+			t.Errorf("%s: got a plain response with status %d, want gzip", path, r.StatusCode)
+		}
+	}
 }

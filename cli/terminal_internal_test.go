@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"flag"
 	"fmt"
 	"io"
@@ -21,6 +23,16 @@ import (
 // the user's input.
 func openTerminal(t *testing.T, columns uint16, typed string) *os.File {
 	t.Helper()
+	control, terminal := openTerminalPair(t, columns)
+	if _, err := control.WriteString(typed); err != nil {
+		t.Fatal(err)
+	}
+	return terminal
+}
+
+// openTerminalPair opens a pseudo-terminal, and returns the user's end and the command's end.
+func openTerminalPair(t *testing.T, columns uint16) (control, terminal *os.File) {
+	t.Helper()
 	control, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -37,15 +49,12 @@ func openTerminal(t *testing.T, columns uint16, typed string) *os.File {
 	if err := unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}); err != nil {
 		t.Fatal(err)
 	}
-	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { terminal.Close() }) //nolint:errcheck // the test is over
-	if _, err := control.WriteString(typed); err != nil {
-		t.Fatal(err)
-	}
-	return terminal
+	return control, terminal
 }
 
 func TestDemo_KeepsServingByDefaultOnlyOnATerminal(t *testing.T) {
@@ -117,6 +126,29 @@ func TestJobRun_AsksOnATerminalBeforeDiscardingAnswers(t *testing.T) {
 			Main(t.Context(), args, terminal, io.Discard, stderr, nil)
 			if got := contacted.Load(); got != c.proceeds {
 				t.Errorf("the command contacted the cluster: got %t, want %t", got, c.proceeds)
+			}
+		})
+	}
+}
+
+func TestStudentForget_PromptsOnlyForNewStudentsAndStopsOnCtrlC(t *testing.T) {
+	t.Parallel()
+	for found, want := range map[string]int{`"forgotten": true`: 0, `"attempts": 1`: exitInterrupted} {
+		t.Run(found, func(t *testing.T) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Content-Type", "application/json")
+				_, _ = fmt.Fprintf(w, `{"students": [{"student": "ada", %s}]}`, found) // the client reports a failure
+			}))
+			defer server.Close()
+			ctx, interrupt := context.WithCancel(t.Context())
+			control, terminal := openTerminalPair(t, 80)
+			go func() {
+				_, _ = bufio.NewReader(control).ReadString('?') // without a prompt, this ends when the terminal is closed
+				interrupt()
+			}()
+			args := []string{"cohort", "student", "forget", "ada", "--addr", server.URL}
+			if got := Main(ctx, args, terminal, io.Discard, terminal, nil); got != want {
+				t.Errorf("exit code = %d, want %d", got, want)
 			}
 		})
 	}

@@ -60,3 +60,12 @@ func TestPipeline_RejectsReferencesToOmittedStages(t *testing.T) {
 		}
 	}
 }
+
+func TestTemplates_AllowEightWorkersInProduction(t *testing.T) {
+	t.Parallel()
+	for name, text := range map[string]string{"pipeline": templates.Pipeline, "course": templates.Course} {
+		if got := parse(t, text).Train.Workers.Max; got != 8 {
+			t.Errorf("%s: maximum workers = %d, want 8", name, got)
+		}
+	}
+}

@@ -56,6 +56,9 @@ func TestCertificates_StaySmallAfterAYearOfNightlyExports(t *testing.T) {
 		}
 		certificate, err := signed.Open(key)
 		c.failOn(err)
+		if certificate.Signed == 0 {
+			t.Fatal("signed_ms = 0, want the time of the signature")
+		}
 		if want := "(listed as exports): 730."; !strings.Contains(certificate.Statement, want) {
 			t.Fatalf("statement = %q, want it to contain %q", certificate.Statement, want)
 		}

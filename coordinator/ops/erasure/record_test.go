@@ -1,6 +1,7 @@
 package erasure_test
 
 import (
+	"slices"
 	"testing"
 
 	"cohort/coordinator/ops/erasure"
@@ -24,5 +25,14 @@ func TestRecord_MatchesIDWithAndWithoutInvisibleCharacters(t *testing.T) {
 	}
 	if forgotten.FindMasked(today.Fingerprint(), today.Mask("bo")) != "" || !forgotten.Has(id) {
 		t.Error("another student is found")
+	}
+}
+
+func TestRecord_ListsEachMaskedIDOnce(t *testing.T) {
+	t.Parallel()
+	record := erasure.NewRecord([]byte("salt"), "ada", [][]byte{[]byte("k")}, nil, 1)
+	got := slices.Sorted(slices.Values(record.Masked))
+	if want := slices.Compact(slices.Clone(got)); !slices.Equal(got, want) {
+		t.Errorf("masked IDs = %v, want %v", got, want)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io/fs"
 	"log/slog"
+	"sync"
 	"testing"
 	"time"
 
@@ -223,5 +224,29 @@ func TestRemoveLeftovers_ListsAtOnceAndRemovesWhenSafe(t *testing.T) {
 				t.Errorf("got %+v (%v), want %+v", got, err, test.want)
 			}
 		})
+	}
+}
+
+func TestRemoveUnused_KeepsFilesOfAJobThatWasJustReplayed(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.now = time.Now().Add(-5 * time.Hour)
+	hash := c.writeAged("stored by the running job", 2*time.Hour)
+	replay := sync.OnceFunc(func() { c.run("running", "weekly", nil) })
+	members := func() []blobs.Member { return []blobs.Member{{Voter: true}} }
+	s := New(Config{
+		Core:  service.Core{State: c.state, Blobs: c.files, Now: time.Now, Log: slog.New(slog.DiscardHandler)},
+		Files: blobs.New(blobs.Config{Own: ownStore{memory: c.files}, Members: members, Leftovers: stateList{cluster: c}}),
+		IsCurrent: func(time.Duration) bool {
+			replay()
+			return true
+		},
+		IsSettled: func() bool { return true },
+	})
+	if _, err := s.removeUnused(t.Context(), time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	if _, isStored := c.files.held[hash]; !isStored {
+		t.Error("the running job's file was removed, want it kept")
 	}
 }

@@ -126,3 +126,9 @@ test("a client's model shows its external versions, and is not offered for servi
   await page.getByRole('link', { name: 'dkt' }).waitFor()
   await expect.poll(() => page.getByRole('link', { name }).count()).toBe(0)
 })
+
+test('a gate that did not run says so', async () => {
+  await page.goto(`${cluster.url}/#/models/dkt/1`)
+  const row = page.getByRole('table', { name: 'Gates' }).getByRole('row', { name: /fold_spread/ })
+  expect(await row.locator('.state').textContent()).toContain('not run')
+})
