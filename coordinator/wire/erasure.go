@@ -187,7 +187,9 @@ func (c *ErasureCertificate) Describe() string {
 			fmt.Fprintf(&b, " The weights of %s, which were or may have been trained on the student's data, have been deleted.", strings.Join(deleted, ", "))
 		}
 		if len(same) > 0 {
-			fmt.Fprintf(&b, " %s had learned nothing from the student: retraining without the student produced the same weights.", strings.Join(same, ", "))
+			// Such a version may still have depended on the student, because the hash omits item corrections and mastery thresholds.
+			fmt.Fprintf(&b, " %s can no longer be used, although retraining without the student produced the same weights.",
+				strings.Join(same, ", "))
 		}
 		if m.Current != nil {
 			fmt.Fprintf(&b, " %s@%d is in production and was trained without the student.", m.Model, m.Current.Version)

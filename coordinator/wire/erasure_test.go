@@ -15,7 +15,7 @@ func TestErasureCertificate_DoesNotListSharedWeightsAsDeleted(t *testing.T) {
 		Current: &wire.CurrentVersion{Version: 3, WeightsHash: "b"},
 	}}}
 	text := c.Describe()
-	for _, part := range []string{"The weights of tutor@1,", "tutor@2 had learned nothing from the student", "tutor@3 is in production"} {
+	for _, part := range []string{"The weights of tutor@1,", "tutor@2 can no longer be used, although", "tutor@3 is in production"} {
 		if !strings.Contains(text, part) {
 			t.Errorf("%q lacks %q", text, part)
 		}
