@@ -78,6 +78,7 @@ func TestDataShow_ListsQuarantinedRowsAndConsumers(t *testing.T) {
 	log := write(t, "log.csv", schoolLog()+"pupil-1,z,add,1,"+time.Now().AddDate(70, 0, 0).Format(time.DateTime)+"\n")
 	f.run("job", "run", write(t, "job.yaml", "name: weekly\nkind: pipeline\nvalidate: {min_events: 1, completeness: 0.5, nulls: 0.5}\n"+small+
 		"data: {events: "+log+", columns: {student: learner, item: question, skill: skill, correct: correct, time: timestamp}}\n"))
+	expectLines(t, f.run("job", "status", "weekly").out, `left out: 1 event, quarantined; see "cohort job report weekly-\w+"`)
 	checked := regexp.MustCompile(`(?m)^(\w+) +weekly +210 `).FindStringSubmatch(f.run("data", "list").out)
 	if checked == nil {
 		t.Fatal(f.run("data", "list").out)

@@ -151,7 +151,8 @@ func (p *program) adviceFor(err error) string {
 	case reply.Code == wire.CodeConflict && strings.Contains(reply.Message, "has changed"):
 		return "; check the current state and try again"
 	case reply.Code == wire.CodeDenied && strings.Contains(reply.Message, "only an admin may override gates"):
-		return "; with \"cohort dev\", the token is in its data directory, by default: --token-file " + defaultDevDir + "/" + node.TokenFile
+		return "; without TLS, set admin_token in the coordinators' configuration" +
+			"; with \"cohort dev\", the token is in its data directory, by default: --token-file " + defaultDevDir + "/" + node.TokenFile
 	default:
 		return ""
 	}

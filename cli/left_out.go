@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -35,6 +36,7 @@ func (p *program) printDataset(j wire.JobView) error {
 	if err := json.Unmarshal(raw, &d); err != nil {
 		return fmt.Errorf("cannot decode the \"dataset\" field in the result of job %s: %w", j.ID, err)
 	}
+	d.LeftOut = append(d.LeftOut, findQuarantined(j)...)
 	if j.Kind == "import" {
 		p.printImported(d)
 	} else if len(d.LeftOut)+len(d.Warnings)+d.Corrected > 0 {
@@ -44,6 +46,21 @@ func (p *program) printDataset(j wire.JobView) error {
 		p.printf("newer records have corrected %s\n", plural(d.Corrected, "answer"))
 	}
 	p.printLeftOut(d.LeftOut, d.Warnings)
+	return nil
+}
+
+// findQuarantined returns the number of events that a job's validation has left out, if there are any.
+func findQuarantined(j wire.JobView) []wire.LeftOut {
+	for _, s := range j.Stages {
+		var result struct {
+			Quarantined int64 `json:"quarantined"`
+		}
+		_ = json.Unmarshal(s.Result, &result) // a stage need not have a result
+		if s.Kind == stagekind.Validate && result.Quarantined > 0 {
+			reason := fmt.Sprintf(`quarantined; see "cohort job report %s"`, j.ID)
+			return []wire.LeftOut{{Count: result.Quarantined, What: "event", Reason: reason}}
+		}
+	}
 	return nil
 }
 

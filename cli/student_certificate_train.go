@@ -105,6 +105,9 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	default:
 		t.Text = fmt.Sprintf("the retrained weights are sha256:%s, but the certified weights are sha256:%s%s", t.Weights, t.Certified, why)
 	}
+	if !t.Same && why == "" {
+		t.Text += "; check that the file has the original student IDs, because \"cohort data export\" writes masked IDs"
+	}
 	if !t.Same && m.Current.OthersErased > 0 {
 		t.Text += fmt.Sprintf("; the file must include the students who were erased after the training (at least %d)", m.Current.OthersErased)
 	}

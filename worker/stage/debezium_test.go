@@ -41,6 +41,6 @@ func TestDebeziumRecipe_AppliesUpdatesAndKeepsDeletedRows(t *testing.T) {
 	if diff := cmp.Diff(map[string]bool{"1": true, "2": false, "3": true}, p.outcomes()); diff != "" {
 		t.Errorf("the outcomes differ (-want +got):\n%s", diff)
 	}
-	p.expectWarning("2 Kafka records are delete events", true)
+	p.expectWarning("delete events (2 so far)", true)
 	p.expectWarning("fresh", false)
 }

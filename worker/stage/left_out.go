@@ -49,7 +49,7 @@ func omittedRows(dropped []lake.Count, rejected int64, first *lake.Reject) (all 
 func warnOfTombstones(dropped []lake.Count) []string {
 	for _, d := range dropped { // sorted by reason, so delete events come first
 		if d.Reason == table.DeleteEvent {
-			return []string{fmt.Sprintf("%d Kafka records are delete events. The dataset keeps the answers of the deleted rows. "+
+			return []string{fmt.Sprintf("the topic has delete events (%d so far). The dataset keeps the answers of the deleted rows. "+
 				`To erase a student, run "cohort student forget"`, d.Rows)}
 		}
 		if d.Reason == table.Tombstone {
