@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -51,17 +50,15 @@ func (p *program) printDataset(j wire.JobView) error {
 
 // findQuarantined returns the number of events that a job's validation has left out, if there are any.
 func findQuarantined(j wire.JobView) []wire.LeftOut {
-	for _, s := range j.Stages {
-		var result struct {
-			Quarantined int64 `json:"quarantined"`
-		}
-		_ = json.Unmarshal(s.Result, &result) // a stage need not have a result
-		if s.Kind == stagekind.Validate && result.Quarantined > 0 {
-			reason := fmt.Sprintf(`quarantined; see "cohort job report %s"`, j.ID)
-			return []wire.LeftOut{{Count: result.Quarantined, What: "event", Reason: reason}}
-		}
+	var result struct {
+		Quarantined int64 `json:"quarantined"`
 	}
-	return nil
+	_ = json.Unmarshal(j.Result["validation"], &result) // not every job has a validation
+	if result.Quarantined == 0 {
+		return nil
+	}
+	reason := fmt.Sprintf(`quarantined; see "cohort job report %s"`, j.ID)
+	return []wire.LeftOut{{Count: result.Quarantined, What: "event", Reason: reason}}
 }
 
 func (p *program) printImported(d datasetResult) {
