@@ -48,8 +48,9 @@ func HideInResult(result json.RawMessage, s *wire.ExtractSettings) json.RawMessa
 	return editResult(result, func(l wire.LeftOut) wire.LeftOut { return HideLocation(l, s) }, HideForm)
 }
 
-// RedactResult removes the IDs of erased students from the result of an import or an extraction. A result without such
-// IDs is returned unchanged.
+// RedactResult removes the IDs of erased students from the result of an import or an extraction. It also removes the location of
+// their rows, at which a reader of the source would find the ID. A redacted location stays, because it marks an upload that named the
+// student. Any other result is returned unchanged.
 func RedactResult(r *mask.Redactor, result json.RawMessage) json.RawMessage {
 	return editResult(result, func(l wire.LeftOut) wire.LeftOut {
 		if l.What != "file" {
@@ -57,6 +58,9 @@ func RedactResult(r *mask.Redactor, result json.RawMessage) json.RawMessage {
 		} else if name := r.Name(l.At); name != l.At {
 			l.At = name
 			l.Reason = unknownFormat
+		}
+		if l.Reason == wire.ForgottenReason && !strings.Contains(l.At, mask.Redacted) {
+			l.At = ""
 		}
 		return l
 	}, func(form string) string {
@@ -91,7 +95,7 @@ func editResult(result json.RawMessage, editPlace func(wire.LeftOut) wire.LeftOu
 		editList(dataset, "left_out", parts.LeftOut, editPlace),
 		editList(dataset, "read_as", parts.ReadAs, editForm),
 		editList(dataset, "dropped", parts.Dropped, func(d droppedRows) droppedRows {
-			d.At = editPlace(wire.LeftOut{At: d.At}).At
+			d.At = editPlace(wire.LeftOut{Reason: d.Reason, At: d.At}).At
 			return d
 		}),
 	}, true)
