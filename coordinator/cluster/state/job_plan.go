@@ -132,9 +132,6 @@ func whyNotCached(kind stagekind.Kind) string {
 	return "results of a stage of kind " + string(kind) + " are not cached"
 }
 
-// jobFileKeys turns the paths in a tuning stage's base settings into the keys of the job file.
-var jobFileKeys = strings.NewReplacer("train.train.", "train.", "train.model.", "model.")
-
 // describeChanges describes what has changed since the same stage last ran in a job of the same name.
 func (p *planner) describeChanges(s *wire.Stage, inputs map[string]string) string {
 	old := p.findLastStage(s.Name)
@@ -153,6 +150,7 @@ func (p *planner) describeChanges(s *wire.Stage, inputs map[string]string) strin
 			changed = append(changed, "input "+name)
 		}
 	}
+	jobFileKeys := strings.NewReplacer("train.train.", "train.", "train.model.", "model.") // a tuning stage nests its base settings
 	for _, path := range differingPaths("", old.Settings, s.Settings) {
 		changed = append(changed, jobFileKeys.Replace(path))
 	}
