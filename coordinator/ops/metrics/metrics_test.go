@@ -92,7 +92,7 @@ func (c *cluster) source(leads bool) metrics.Source {
 func TestCollector_ExportsClusterMetricsOnLeader(t *testing.T) {
 	t.Parallel()
 	want := `
-# HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or the best epoch of a finished training run.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.75
 # HELP cohort_training_epoch Number of epochs started.
@@ -161,7 +161,7 @@ cohort_training_epoch{job_id="weekly-2",job_name="weekly",stage="train"} 3
 # HELP cohort_training_loss Training loss of the last completed epoch, or the running loss during the first epoch.
 # TYPE cohort_training_loss gauge
 cohort_training_loss{job_id="weekly-2",job_name="weekly",stage="train"} 0.25
-# HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or the best epoch of a finished training run.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.8
 `
@@ -272,7 +272,7 @@ func TestCollector_ExportsBestAUCOfFinishedTrainingOnNewLeader(t *testing.T) {
 		c.must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
 	}
 	want := `
-# HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or the best epoch of a finished training run.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.75
 `
