@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/ops/blobrefs"
 	"cohort/coordinator/ops/metrics/machine"
+	"cohort/coordinator/ops/retention"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/sleep"
@@ -34,6 +35,11 @@ type leftoverList struct {
 }
 
 func (l leftoverList) Has(hash string) bool { return l.node.core.State.Read().IsLeftover(hash) }
+
+// DroppedWeights reads only local manifests, because a read of the replicated store would copy deleted manifests back.
+func (l leftoverList) DroppedWeights(ctx context.Context) map[string]bool {
+	return retention.DroppedWeights(ctx, l.node.core.State.Read(), l.node.replica.Own)
+}
 
 func (l leftoverList) Referenced(ctx context.Context) (map[string]bool, error) {
 	all, err := l.lister.List(ctx, l.node.core.State.Read(), l.node.replica.Get)

@@ -11,6 +11,9 @@ import (
 type Leftovers interface {
 	// Has reports whether a blob is listed.
 	Has(hash string) bool
+	// DroppedWeights returns the weights that erasures have removed from their versions. These may not be listed, because a version
+	// can serve for weeks after all disks were cleaned. It is slow.
+	DroppedWeights(ctx context.Context) map[string]bool
 	// Referenced returns the blobs that the state references. It is slow, may call Store.Get, and has one caller at a time.
 	Referenced(ctx context.Context) (map[string]bool, error)
 	// Update commits a change of the list.
@@ -22,11 +25,13 @@ func (s *Store) isLeftover(hash string) bool { return s.Leftovers != nil && s.Le
 // copyFilter reports whether Sync should copy a blob.
 type copyFilter func(hash string) (bool, error)
 
-// newCopyFilter returns a filter that rejects leftovers, unless the state has referenced them since they were listed.
+// newCopyFilter returns a filter that rejects leftovers and dropped weights, unless the state references them.
 func (s *Store) newCopyFilter(ctx context.Context) copyFilter {
+	listDropped := sync.OnceValue(func() map[string]bool { return s.Leftovers.DroppedWeights(ctx) })
 	listReferenced := sync.OnceValues(func() (map[string]bool, error) { return s.Leftovers.Referenced(ctx) })
 	return func(hash string) (bool, error) {
-		if !s.isLeftover(hash) {
+		needsReference := s.Leftovers != nil && (s.Leftovers.Has(hash) || listDropped()[hash])
+		if !needsReference {
 			return true, nil
 		}
 		referenced, err := listReferenced()

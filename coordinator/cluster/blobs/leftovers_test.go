@@ -15,11 +15,16 @@ const leftoverText = "rows of an erased student"
 // oneLeftover is a list with one blob, which records its updates.
 type oneLeftover struct {
 	hash         string
+	isWeights    bool // the blob is not listed, but an erasure has removed it from a version
 	isReferenced bool
 	updates      []wire.UpdateLeftovers
 }
 
-func (l *oneLeftover) Has(hash string) bool { return hash == l.hash }
+func (l *oneLeftover) Has(hash string) bool { return hash == l.hash && !l.isWeights }
+
+func (l *oneLeftover) DroppedWeights(context.Context) map[string]bool {
+	return map[string]bool{l.hash: l.isWeights}
+}
 
 func (l *oneLeftover) Referenced(context.Context) (map[string]bool, error) {
 	return map[string]bool{l.hash: l.isReferenced}, nil
@@ -47,12 +52,15 @@ func TestLeftover_IsCopiedOnlyOnDemand(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		act          func(s *site) error
+		isWeights    bool
 		isReferenced bool
 		wantCopy     bool
 		wantUpdates  []wire.UpdateLeftovers
 	}{
 		"sync":                   {act: sync},
 		"sync after a reference": {act: sync, isReferenced: true, wantCopy: true, wantUpdates: []wire.UpdateLeftovers{add}},
+		"sync of old weights":    {act: sync, isWeights: true},
+		"sync of equal weights":  {act: sync, isWeights: true, isReferenced: true, wantCopy: true},
 		"read":                   {act: read, wantCopy: true, wantUpdates: []wire.UpdateLeftovers{add}},
 		"upload":                 {act: upload, wantCopy: true, wantUpdates: []wire.UpdateLeftovers{lift}},
 		"check before an upload": {act: look, wantCopy: true, wantUpdates: []wire.UpdateLeftovers{add, lift}},
@@ -62,7 +70,7 @@ func TestLeftover_IsCopiedOnlyOnDemand(t *testing.T) {
 			if _, err := lake.Write(t.Context(), all[0].DirStore, []byte(leftoverText)); err != nil {
 				t.Fatal(err)
 			}
-			list := &oneLeftover{hash: hash, isReferenced: test.isReferenced}
+			list := &oneLeftover{hash: hash, isWeights: test.isWeights, isReferenced: test.isReferenced}
 			all[1].store.Leftovers = list
 			if err := test.act(all[1]); err != nil {
 				t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -68,10 +69,7 @@ func (s *Service) checkStateComplete(ctx context.Context, v *state.View) error {
 // listLeftovers commits the leftovers that a sweep has found, and lifts the entries of referenced blobs. v must not be newer than
 // the state that the sweep has searched. It precedes the removal, because another coordinator may have copied the blobs.
 func (s *Service) listLeftovers(ctx context.Context, v *state.View, found Found) error {
-	isClean := slices.ContainsFunc(v.CleanedDisks(), func(d *wire.CleanedDisk) bool {
-		return d.Coordinator == s.ID && d.Through >= v.ErasedThrough()
-	})
-	if v.Level() < featurelevel.CompleteErasure || isClean {
+	if v.Level() < featurelevel.CompleteErasure || s.areAllDisksClean(v) {
 		return nil
 	}
 	changes := planLeftovers(v, found)
@@ -86,6 +84,17 @@ func (s *Service) listLeftovers(ctx context.Context, v *state.View, found Found)
 		}
 	}
 	return nil
+}
+
+// areAllDisksClean reports whether every coordinator has reported its cleanup after the latest erasure.
+func (s *Service) areAllDisksClean(v *state.View) bool {
+	cleaned := map[string]uint64{}
+	for _, disk := range v.CleanedDisks() {
+		cleaned[disk.Coordinator] = disk.Through
+	}
+	through := v.ErasedThrough()
+	isUnclean := func(m blobs.Member) bool { return cleaned[m.ID] < through }
+	return cleaned[s.ID] >= through && !slices.ContainsFunc(s.Files.Members(), isUnclean)
 }
 
 // planLeftovers returns the changes that the list needs. A blob that an unfinished job may have written is added after that job.

@@ -250,3 +250,38 @@ func TestRemoveUnused_KeepsFilesOfAJobThatWasJustReplayed(t *testing.T) {
 		t.Error("the running job's file was removed, want it kept")
 	}
 }
+
+// A coordinator that deletes a leftover without listing it copies it back after a restart.
+func TestRemoveUnused_ListsLeftoversUntilAllDisksAreClean(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		clean      []string
+		wantListed bool
+	}{
+		"only this disk":      {clean: []string{"c1"}, wantListed: true},
+		"only the other disk": {clean: []string{"c2"}, wantListed: true},
+		"both disks":          {clean: []string{"c1", "c2"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t)
+			hash := c.writeAged("the predictions of old weights", 2*time.Hour)
+			c.eraseAt("ada", time.Now())
+			through := c.state.Read().ErasedThrough()
+			for _, id := range test.clean {
+				c.must(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: id, Through: through})
+			}
+			members := func() []blobs.Member { return []blobs.Member{{ID: "c1", Voter: true}, {ID: "c2"}} }
+			s := New(Config{
+				Core:      service.Core{ID: "c1", State: c.state, Blobs: c.files, Now: time.Now, Log: slog.New(slog.DiscardHandler)},
+				Files:     blobs.New(blobs.Config{ID: "c1", Own: ownStore{memory: c.files}, Members: members, Leftovers: stateList{cluster: c}}),
+				IsCurrent: func(time.Duration) bool { return true },
+			})
+			if _, err := s.removeUnused(t.Context(), time.Hour); err != nil {
+				t.Fatal(err)
+			}
+			if got := c.state.Read().IsLeftover(hash); got != test.wantListed {
+				t.Errorf("IsLeftover() = %t, want %t", got, test.wantListed)
+			}
+		})
+	}
+}
