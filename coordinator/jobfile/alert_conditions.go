@@ -82,11 +82,11 @@ const (
 	//
 	// Check the coordinator's machine and log. Restart the coordinator or replace it. See `cohort docs operations`.
 	WhenCoordinatorLost = "coordinator-lost"
-	// WhenQuorumLost fires when a coordinator has had no leader for at least 30 seconds. That coordinator notifies the receivers
-	// itself, so the alert is not listed and cannot be acknowledged. If no rule watches this condition, the rules of
-	// `coordinator-lost` apply.
+	// WhenQuorumLost fires when a coordinator has had no leader, or the leader has been unable to commit, for at least 30 seconds.
+	// That coordinator notifies the receivers itself, so the alert is not listed and cannot be acknowledged. If no rule watches this
+	// condition, the rules of `coordinator-lost` apply.
 	//
-	// Run `cohort doctor`. Start the other coordinators, or repair the network. See `cohort docs high-availability`.
+	// Run `cohort doctor`. Start the other coordinators, or repair their disks or network. See `cohort docs high-availability`.
 	WhenQuorumLost = "quorum-lost"
 	// WhenDiskFull fires when the disk of a node's `data_dir` has less than 1 GiB or 5 % of free space.
 	//

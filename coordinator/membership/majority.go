@@ -13,44 +13,71 @@ import (
 )
 
 const (
-	// countInterval is the time between two counts of the coordinators while no leader is known.
+	// countInterval is the time between two counts of the coordinators while no leader works.
 	countInterval = 500 * time.Millisecond
 	// statusTimeout bounds the wait for a coordinator's response. A frozen coordinator accepts connections but never
 	// responds.
 	statusTimeout = 500 * time.Millisecond
+	// stalledAfter is how long a leader's entries may wait before the leader counts as stalled.
+	stalledAfter = 5 * time.Second
 )
 
-// countMajority counts the responsive voters whenever this node knows no leader, or was elected but does not serve yet.
-// It runs until ctx ends. It polls the voters because gossip takes several seconds to detect a failure.
+// leadership is the condition of a cluster's leader, as far as this node knows.
+type leadership int
+
+const (
+	leaderWorks   leadership = iota
+	leaderUnknown            // an election is in progress, or impossible
+	leaderElected            // this node was elected, but does not serve yet
+	leaderStalled            // this node leads, but its entries have waited for stalledAfter
+)
+
+// countMajority counts the responsive voters whenever this node knows no working leader. It runs until ctx ends. It polls the
+// voters because gossip takes several seconds to detect a failure.
 func (n *Node) countMajority(ctx context.Context) {
-	for {
+	defer n.majority.Store(nil)
+	var last progress
+	for ctx.Err() == nil {
 		term := n.Consensus.LeaderTerm() // get this before reading the leader, so that no change is missed
-		id, _ := n.Consensus.Leader()
-		elected := id == n.ID && !n.Serves()
-		if id == "" || elected {
-			voters, err := n.Consensus.Voters()
-			if err != nil { // Raft is shutting down
-				n.majority.Store(nil)
-				return
-			}
-			n.majority.Store(n.countCoordinators(ctx, voters, elected))
-			if !sleep.For(ctx, countInterval) {
-				return
+		leader := n.checkLeadership(&last)
+		if leader == leaderWorks {
+			n.majority.Store(nil)
+			select {
+			case <-ctx.Done():
+			case <-term.Done():
+			case <-time.After(countInterval):
 			}
 			continue
 		}
-		n.majority.Store(nil)
-		select {
-		case <-ctx.Done():
+		voters, err := n.Consensus.Voters()
+		if err != nil { // Raft is shutting down
 			return
-		case <-term.Done():
 		}
+		n.majority.Store(n.countCoordinators(ctx, voters, leader))
+		sleep.For(ctx, countInterval)
 	}
+}
+
+// checkLeadership returns the leader's condition, and updates last. Followers that cannot write still answer heartbeats, so Raft
+// does not depose a stalled leader.
+func (n *Node) checkLeadership(last *progress) leadership {
+	id, _ := n.Consensus.Leader()
+	applied, waiting := n.Consensus.Backlog()
+	stuck := last.update(n.Consensus.Term(), applied, waiting)
+	switch {
+	case id == "":
+		return leaderUnknown
+	case id == n.ID && stuck > stalledAfter:
+		return leaderStalled
+	case id == n.ID && !n.Serves():
+		return leaderElected
+	}
+	return leaderWorks
 }
 
 // countCoordinators polls all voters concurrently. If this node was elected, it returns nil unless a quorum is lacking,
 // because the node may only be replaying its log. A voter with a full disk can still vote, but cannot store the leader's first entry.
-func (n *Node) countCoordinators(ctx context.Context, ids []string, elected bool) *Majority {
+func (n *Node) countCoordinators(ctx context.Context, ids []string, leader leadership) *Majority {
 	others := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return id == n.ID })
 	replies := n.queryStatus(ctx, others)
 	m := &Majority{Up: len(ids) - len(others) + len(replies), Voters: len(ids), Excluded: len(others) == len(ids)}
@@ -68,7 +95,8 @@ func (n *Node) countCoordinators(ctx context.Context, ids []string, elected bool
 		}
 	}
 	slices.Sort(m.Full)
-	if elected && m.HasQuorum() {
+	m.Stalled = leader == leaderStalled
+	if leader == leaderElected && m.HasQuorum() {
 		return nil
 	}
 	return m
@@ -106,12 +134,13 @@ type Majority struct {
 	Others []string // IDs of the other responding voters
 	// Excluded means that the cluster may work without this coordinator: it is not a voter, or a voter follows another leader.
 	Excluded bool
+	Stalled  bool // this coordinator leads, but commits nothing
 }
 
 // HasQuorum reports whether enough voters respond and can write.
 func (m Majority) HasQuorum() bool { return m.Up-len(m.Full) > m.Voters/2 }
 
-// Reason explains why there is no leader.
+// Reason explains why there is no working leader.
 func (m Majority) Reason() string {
 	needed := m.Voters/2 + 1
 	switch {
@@ -122,6 +151,9 @@ func (m Majority) Reason() string {
 	}
 	if !m.HasQuorum() {
 		return fmt.Sprintf("%d of %d coordinators up, %d needed that can write: the disk of %s is full", m.Up, m.Voters, needed, strings.Join(m.Full, ", "))
+	}
+	if m.Stalled {
+		return fmt.Sprintf("%d of %d coordinators up, but the leader cannot commit: a disk or the network may be stalled", m.Up, m.Voters)
 	}
 	return fmt.Sprintf("no leader is known: an election is in progress, and %d of %d coordinators are up", m.Up, m.Voters)
 }

@@ -28,18 +28,25 @@ func TestCountCoordinators_ReportsElectedLeaderOnlyWithoutQuorum(t *testing.T) {
 	voters := []string{"c1", "c2", "c3"} // c1 counts, c2 responds, and c3 is down
 	others := []string{"c2"}
 	for _, c := range []struct {
-		name    string
-		elected bool
-		status  fixedStatus
-		want    *Majority
+		name   string
+		leader leadership
+		status fixedStatus
+		want   *Majority
 	}{
-		{name: "replaying the log", elected: true, status: fixedStatus{Leader: "c1"}},
+		{name: "replaying the log", leader: leaderElected, status: fixedStatus{Leader: "c1"}},
 		{
-			name: "full follower", elected: true, status: fixedStatus{Leader: "c1", DiskFull: true},
+			name: "full follower", leader: leaderElected, status: fixedStatus{Leader: "c1", DiskFull: true},
 			want: &Majority{Up: 2, Voters: 3, Full: others, Others: others},
 		},
-		{name: "election", want: &Majority{Up: 2, Voters: 3, Others: others}},
-		{name: "other leader", status: fixedStatus{Leader: "c3"}, want: &Majority{Up: 2, Voters: 3, Others: others, Excluded: true}},
+		{
+			name: "stalled leader", leader: leaderStalled, status: fixedStatus{Leader: "c1"},
+			want: &Majority{Up: 2, Voters: 3, Others: others, Stalled: true},
+		},
+		{name: "election", leader: leaderUnknown, want: &Majority{Up: 2, Voters: 3, Others: others}},
+		{
+			name: "other leader", leader: leaderUnknown, status: fixedStatus{Leader: "c3"},
+			want: &Majority{Up: 2, Voters: 3, Others: others, Excluded: true},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -51,7 +58,7 @@ func TestCountCoordinators_ReportsElectedLeaderOnlyWithoutQuorum(t *testing.T) {
 				n.Transport.RegisterProtocol("http", c.status)
 				n.peers = openPeers("", nil, slog.New(slog.DiscardHandler))
 				n.peers.update(map[string]address{"c2": {HTTP: "c2:80"}}, nil)
-				got := n.countCoordinators(t.Context(), voters, c.elected)
+				got := n.countCoordinators(t.Context(), voters, c.leader)
 				if d := cmp.Diff(c.want, got); d != "" {
 					t.Errorf("majority (-want +got):\n%s", d)
 				}

@@ -123,8 +123,7 @@ func (n *Node) Declare() service.Service {
 	return service.Service{Run: run}
 }
 
-// Majority returns how many voters respond, or nil while a leader is known. A new leader that lacks the quorum to
-// commit its first entry also returns the count.
+// Majority returns how many voters respond, or nil while a leader is known. A leader that cannot commit also returns the count.
 func (n *Node) Majority() *Majority { return n.majority.Load() }
 
 // Events returns gossip's channel of membership changes, or nil if gossip is disabled.

@@ -79,7 +79,7 @@ func (o *OutageIncidents) applyRules(rules []jobfile.AlertRule, outage Outage, n
 		o.reportedAt = now
 		o.Alerts = slices.DeleteFunc(o.Alerts, func(a *wire.Alert) bool { return isFiring(a) && len(a.Notified) == 0 })
 	}
-	text := fmt.Sprintf("coordinator %s has no leader, and rejects attempts and jobs: %s. "+
+	text := fmt.Sprintf("coordinator %s has no working leader, and accepts no attempts or jobs: %s. "+
 		`Check the coordinators and their network with "cohort doctor". See "cohort docs high-availability"`, outage.Coordinator, outage.Reason)
 	waited := now - max(o.lostAt, o.reportedAt) - int64(outage.Rank)*survivorDelay.Milliseconds()
 	for _, r := range rules {
