@@ -78,7 +78,7 @@ func TestQuorumAlert_IsSilentWhileClusterWorks(t *testing.T) {
 	})
 }
 
-// Followers with full disks answer heartbeats, so the leader stays in office without committing anything.
+// Followers with full disks answer heartbeats, so the leader keeps its leadership without committing anything.
 func TestQuorumAlert_StalledLeaderNotifies(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
