@@ -126,6 +126,8 @@ type TaskResult struct {
 	Outputs map[string]string `json:"outputs,omitempty"`
 	Result  json.RawMessage   `json:"result,omitempty"`
 	Dataset *Dataset          `json:"dataset,omitempty"` // the record that an import produced
+	// Inherited is true if an extraction has continued the answers of StoredExtraction.Pipeline. It requires feature level 27.
+	Inherited bool `json:"inherited,omitempty"`
 	// Loss is the result of Assignment.LossCheck, from feature level 26.
 	Loss *CountedLoss `json:"loss,omitempty"`
 	// Features is the record that a features stage produced.

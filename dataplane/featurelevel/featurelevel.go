@@ -7,7 +7,7 @@
 package featurelevel
 
 // Newest is the highest level that this binary supports.
-const Newest = 26
+const Newest = 27
 
 // Levels 1 to 4.
 const (
@@ -388,4 +388,12 @@ const (
 	CompleteErasure = 26
 	// RoutineErasure keeps the other students' features and scores through an erasure, and lets its retraining wait for a deadline.
 	RoutineErasure = 26
+)
+
+// Level 27.
+const (
+	// StoredRecords gives a pipeline one set of stored records, from which one function decides its answers.
+	StoredRecords = 27
+	// MatchedAttempts joins an attempt with the source's answer that has its ID and item, even if the source has regraded it.
+	MatchedAttempts = 27
 )
