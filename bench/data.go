@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"cohort/dataplane/settings"
 	"cohort/dataplane/stream/fetch"
 	"cohort/dkt/simulate"
+	"cohort/worker/extract"
 	"cohort/worker/stage"
 	"cohort/worker/task"
 )
@@ -140,7 +142,9 @@ func runStage(ctx context.Context, env task.Env, kind stagekind.Kind, settings a
 	if err != nil {
 		return nil, err
 	}
-	r, err := stage.Tasks().Run(ctx, env, wire.Assignment{
+	tasks := stage.Tasks()
+	maps.Copy(tasks, extract.Tasks())
+	r, err := tasks.Run(ctx, env, wire.Assignment{
 		At:    time.Now().UnixMilli(),
 		Stage: wire.Stage{Kind: kind, Code: stagekind.VersionAt(kind, wire.FeatureLevel), Settings: text, Inputs: inputs},
 	})

@@ -20,7 +20,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/worker/stage"
+	"cohort/worker/extract"
 	"cohort/worker/task"
 )
 
@@ -31,7 +31,7 @@ const previewAnswers = 10
 type importPreview struct {
 	Layout  string                `json:"layout,omitempty"`
 	Columns jobfile.Columns       `json:"columns"`
-	First   []stage.PreviewAnswer `json:"first_answers"`
+	First   []extract.PreviewAnswer `json:"first_answers"`
 	Dataset datasetResult         `json:"dataset"`
 
 	datasetID string
@@ -72,7 +72,7 @@ func importInto(ctx context.Context, spec jobfile.Spec, put putFunc) (preview im
 	}
 	stages[0].Code = stagekind.VersionAt(stagekind.Import, run.Level)
 	env := task.Env{Blobs: importBlobs{files, put}, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}
-	result, first, err := stage.PreviewImport(ctx, env, wire.Assignment{Stage: stages[0], At: run.At, Level: run.Level}, previewAnswers)
+	result, first, err := extract.PreviewImport(ctx, env, wire.Assignment{Stage: stages[0], At: run.At, Level: run.Level}, previewAnswers)
 	if err != nil {
 		return preview, err
 	}
@@ -106,7 +106,7 @@ func (p *program) previewImport(ctx context.Context, spec jobfile.Spec) error {
 	return nil
 }
 
-func (p *program) printAnswers(answers []stage.PreviewAnswer) error {
+func (p *program) printAnswers(answers []extract.PreviewAnswer) error {
 	header := "STUDENT | ITEM | SKILLS | CORRECT | TIME"
 	rows := make([][]string, len(answers))
 	hasElapsed := false

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/worker/stage"
+	"cohort/worker/extract"
 )
 
 // unreachable sets an address that the CLI rejects, so any command that tries to connect to a cluster fails.
@@ -35,13 +35,13 @@ func TestDataImportPreview_PrintsJSON(t *testing.T) {
 	o := cohort(t, "", unreachable, "data", "import", "--preview", "-o", "json", "--time", "step", "--set", "data.columns.skill_separator=;", log)
 	o.expect(t, 0, "")
 	var got struct {
-		First   []stage.PreviewAnswer `json:"first_answers"`
+		First   []extract.PreviewAnswer `json:"first_answers"`
 		Dataset struct{ Events, Answers int }
 	}
 	if err := json.Unmarshal([]byte(o.out), &got); err != nil {
 		t.Fatal(err)
 	}
-	want := []stage.PreviewAnswer{{Student: "ann", Item: "q", Skills: []string{"a", "b"}, Correct: true, Order: "7"}}
+	want := []extract.PreviewAnswer{{Student: "ann", Item: "q", Skills: []string{"a", "b"}, Correct: true, Order: "7"}}
 	if d := cmp.Diff(want, got.First); d != "" || got.Dataset.Events != 2 || got.Dataset.Answers != 1 {
 		t.Errorf("got the counts %+v, want 2 events of 1 answer; answers (-want +got):\n%s", got.Dataset, d)
 	}

@@ -17,6 +17,7 @@ type Event struct {
 	// even if it repeats an item. Only recorded attempts have these two fields.
 	Options  uint8
 	FirstTry bool
+	State    RecordState
 	Elapsed  int64 // response time in milliseconds; 0 if unknown
 	// Updated decides which record is kept when an answer is recorded several times. The highest value wins, and a tie
 	// goes to the record that was read last. It is stored only beside a dataset; see lake.Extraction.Written.

@@ -18,6 +18,7 @@ import (
 	"cohort/dataplane/support/panics"
 	"cohort/worker/evaluate"
 	"cohort/worker/score"
+	"cohort/worker/extract"
 	"cohort/worker/stage"
 	"cohort/worker/task"
 	"cohort/worker/train"
@@ -66,7 +67,7 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) (unreported *
 		n.reports.forget(t.token())
 		return result.Usage
 	}
-	if errors.Is(err, stage.ErrReused) {
+	if errors.Is(err, extract.ErrReused) {
 		log.Info("task ended", "reason", err)
 		n.reports.flush(base, t.token())
 		n.reports.forget(t.token())
@@ -157,7 +158,7 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 // taskTable returns the functions of all stage kinds.
 func (n *Node) taskTable() task.Table {
 	all := task.Table{stagekind.Serve: n.serveReplica}
-	for _, part := range []task.Table{stage.Tasks(), train.Tasks(), evaluate.Tasks(), score.Tasks()} {
+	for _, part := range []task.Table{extract.Tasks(), stage.Tasks(), train.Tasks(), evaluate.Tasks(), score.Tasks()} {
 		maps.Copy(all, part)
 	}
 	return all

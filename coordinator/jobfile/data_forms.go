@@ -85,6 +85,9 @@ func (d *decoder) checkDataFormat(s *DataSpec) {
 		d.oneOf("data.layout", s.Layout, Sequences, Wide)
 	}
 	d.checkDetails(c)
+	if c.IDUnique != nil && c.ID == "" {
+		d.errorAt("data.columns.id_unique", "needs data.columns.id: map the column of the answers' IDs, or remove the key")
+	}
 	d.checkGroups(c)
 	d.checkLookup(s)
 	d.checkFilters(s)

@@ -43,7 +43,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
-			featurelevel.JoinedAnswers, featurelevel.TimeColumns, featurelevel.UniformSources,
+			featurelevel.JoinedAnswers, featurelevel.TimeColumns, featurelevel.UniformSources, featurelevel.StoredRecords,
 		},
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{
@@ -137,6 +137,7 @@ var (
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "production": ContentLearned,
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral, "logistic": ContentLearned, "lossless": ContentGeneral,
+			"extraction": ContentExtraction,
 		},
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Packed: 24, Detailed: 26, Model: 16, Unit: 1500, HasGarbage: true},

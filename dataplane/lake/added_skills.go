@@ -30,7 +30,7 @@ func (c *AddedSkillCounts) add(o AddedSkillCounts) {
 func (m *recordMerger) countAddedSkills(rows []arrivedEvent) {
 	var added []*arrivedEvent
 	for k := range rows {
-		if !rows[k].isStored() {
+		if !rows[k].isStored() && rows[k].State == dataplane.Visible {
 			added = append(added, &rows[k])
 		}
 	}
@@ -70,7 +70,7 @@ func (m *recordMerger) findSharedAnswers(rows []arrivedEvent) map[dataplane.Answ
 	answers := map[dataplane.AnswerKey]*sharedAnswer{}
 	for k := range rows {
 		key, isIdentified := rows[k].AnswerKey()
-		if !isIdentified || m.sole.isSole(k) {
+		if !isIdentified || m.sole.isSole(k) || rows[k].State != dataplane.Visible {
 			continue
 		}
 		a := answers[key]

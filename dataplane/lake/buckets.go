@@ -42,6 +42,7 @@ const (
 	hasOthers // Order, Rank, Updated and Together
 	hasGroups
 	hasEvidence // Options and FirstTry
+	hasState
 )
 
 // appendEvent encodes an event, except for its student, and appends it to a buffer. item, skill and file are the
@@ -74,6 +75,10 @@ func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, 
 	if v.Options != 0 || v.FirstTry {
 		to[flags] |= hasEvidence
 		to = append(to, v.Options, boolToBit(v.FirstTry))
+	}
+	if v.State != dataplane.Visible {
+		to[flags] |= hasState
+		to = binary.AppendUvarint(to, uint64(v.State))
 	}
 	return to
 }
@@ -253,6 +258,9 @@ func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
 	if flags&hasEvidence != 0 {
 		e.Options = r.byte()
 		e.FirstTry = r.byte() != 0
+	}
+	if flags&hasState != 0 {
+		e.State = dataplane.RecordState(r.uvarint())
 	}
 }
 

@@ -9,12 +9,12 @@ import (
 // eventColumns says which optional columns a Parquet file of a dataset has. The column elapsed
 // exists if any event of the dataset has a response time; the others exist if any event of the part has
 // a value for them.
-type eventColumns struct{ elapsed, order, rank, together, groups, options, firstTry, updated bool }
+type eventColumns struct{ elapsed, order, rank, together, groups, options, firstTry, updated, state bool }
 
 // eventColumnsOf returns the optional columns for whose names has returns true.
 func eventColumnsOf(has func(name string) bool) eventColumns {
 	return eventColumns{
-		has("elapsed"), has("order"), has("rank"), has("together"), has("groups"), has("options"), has("first_try"), has("updated"),
+		has("elapsed"), has("order"), has("rank"), has("together"), has("groups"), has("options"), has("first_try"), has("updated"), has("state"),
 	}
 }
 
@@ -25,6 +25,7 @@ func (c eventColumns) numbers() (names []string) {
 		is   bool
 	}{
 		{"elapsed", c.elapsed}, {"order", c.order}, {"rank", c.rank}, {"options", c.options}, {"first_try", c.firstTry}, {"updated", c.updated},
+		{"state", c.state},
 	} {
 		if f.is {
 			names = append(names, f.name)
@@ -59,8 +60,8 @@ func (c eventColumns) columns() []TableColumn {
 type eventBatch struct {
 	rows int
 
-	student, time, id, item, skill, correct                            *columnReader
-	elapsed, order, rank, together, groups, options, firstTry, updated *columnReader // nil if the file does not have the column
+	student, time, id, item, skill, correct                                   *columnReader
+	elapsed, order, rank, together, groups, options, firstTry, updated, state *columnReader // nil if the file does not have the column
 }
 
 func newEventBatch(readers []columnReader) *eventBatch {
@@ -71,7 +72,7 @@ func newEventBatch(readers []columnReader) *eventBatch {
 	return &eventBatch{
 		student: c["student"], time: c["time"], id: c["id"], item: c["item"], skill: c["skill"], correct: c["correct"],
 		elapsed: c["elapsed"], order: c["order"], rank: c["rank"], together: c["together"], groups: c["groups"],
-		options: c["options"], firstTry: c["first_try"], updated: c["updated"],
+		options: c["options"], firstTry: c["first_try"], updated: c["updated"], state: c["state"],
 	}
 }
 
@@ -165,6 +166,9 @@ func (b *eventBatch) read(row int, e *dataplane.Event) {
 	}
 	if b.updated != nil {
 		e.Updated = b.updated.int(row)
+	}
+	if b.state != nil {
+		e.State = dataplane.RecordState(b.state.int(row))
 	}
 }
 

@@ -1,7 +1,6 @@
 package lake
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -228,7 +227,7 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 	renamed := join && (joinChanges(slices.Collect(maps.Keys(left.items))) || joinChanges(skills))
 	e.renamed[id] = e.renamed[id] || renamed
 	if (hadElapsed && !left.elapsed) || renamed {
-		return e.rewriteAll(ctx, m, join, Moves{})
+		return e.rewriteAll(ctx, m, join, func(*dataplane.Event) bool { return true })
 	}
 	changed := *m
 	changed.Parts = slices.Clone(m.Parts)
@@ -252,13 +251,13 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 	return writeJSON(ctx, e.blobs, &changed)
 }
 
-// rewriteAll rewrites all parts of a dataset without the erased students, and without the moved answers.
-func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool, moves Moves) (id string, err error) {
+// rewriteAll rewrites all parts of a dataset without the erased students. edit may change an event, and reports whether it stays.
+func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool, edit func(*dataplane.Event) bool) (id string, err error) {
 	events := NewEvents()
 	events.Groups = m.Groups
 	events.storesUpdated = true
 	keep := func(v dataplane.Event, _ bool) error {
-		if moves.has(v) {
+		if !edit(&v) {
 			return nil
 		}
 		return events.Add(v)
@@ -273,70 +272,6 @@ func (e *Eraser) rewriteAll(ctx context.Context, m *Manifest, join bool, moves M
 	}
 	_, id, err = WriteDataset(ctx, e.blobs, events, m.Mask)
 	return id, err
-}
-
-// Extraction stores a copy of an extraction without the erased students, and returns its hash. Later extractions can
-// continue from the copy.
-func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string, err error) {
-	x, err := ReadExtraction(ctx, e.blobs, hash)
-	if err != nil {
-		return "", err
-	}
-	edited := false
-	if e.EditExtraction != nil {
-		if edited, err = e.EditExtraction(ctx, hash, x); err != nil {
-			return "", err
-		}
-	}
-	changed := *x
-	changed.Dataset, err = e.dataset(ctx, x.Dataset, true)
-	if err == nil && x.Moved > 0 && x.Written != "" { // it may have a student whose answers have all moved to other students
-		changed.Written, err = e.dataset(ctx, x.Written, false)
-	}
-	isUnchanged := changed.Dataset == x.Dataset && changed.Written == x.Written
-	if edited && (isUnchanged || errors.Is(err, ErrNotFound)) {
-		return WriteExtraction(ctx, e.blobs, x)
-	}
-	if err != nil || isUnchanged {
-		return hash, err
-	}
-	if changed.Dataset == "" {
-		return "", nil
-	}
-	written, err := e.dataset(ctx, cmp.Or(x.Written, x.Dataset), false)
-	if err != nil {
-		return "", err
-	}
-	changed.Written = ""
-	if written != changed.Dataset {
-		changed.Written = written
-	}
-	if err := e.dropMovesToErased(ctx, x, &changed); err != nil {
-		return "", err
-	}
-	return WriteExtraction(ctx, e.blobs, &changed)
-}
-
-// dropMovesToErased removes the older revisions of the answers that had moved to an erased student. The next extraction would otherwise
-// return these answers to their former students.
-func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) error {
-	if x.Moved == 0 || x.Written == "" || e.IsIncomplete(x.Written) {
-		return nil
-	}
-	records, err := ReadManifest(ctx, e.blobs, x.Written)
-	if err != nil {
-		return err
-	}
-	owners := NewOwners("")
-	defer owners.Close()
-	owners.selects = func(owner string) bool { return e.forgotten.FindMasked(records.Mask, owner) != "" }
-	moves, err := owners.FindStoredMoves(ctx, e.blobs, records)
-	if err != nil || moves.Answers == 0 {
-		return err
-	}
-	changed.Moved -= moves.Answers
-	changed.Written, err = e.rewriteAll(ctx, records, false, moves)
-	return err
 }
 
 // Folds stores a copy of a fold table without the erased students, and returns its hash.

@@ -24,7 +24,7 @@ type Events struct {
 	// only the last record of an answer, at its own time and with the Order of the first record.
 	FoldsCorrections bool
 	// Revises keeps only the newest revision of each answer with an ID, and makes WriteDataset store Event.Updated. The result is not
-	// the final dataset, because answers may also have moved between students; see Revise and Owners.
+	// the final dataset, because answers may also have moved between students; see Decide.
 	Revises bool
 	// CountsAddedSkills fills Found.AddedSkills.
 	CountsAddedSkills bool

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"cohort/dataplane"
+	"cohort/dataplane/settings"
 )
 
 // Plan records what an extraction will read. It is stored before the extraction starts reading.
@@ -19,6 +20,8 @@ type Plan struct {
 	KeepsMissing bool `json:"keeps_missing,omitempty"`
 	// Gap is the number of records that expired unread since Base.
 	Gap int64 `json:"gap,omitempty"`
+	// ReadsNothing is true if the extraction only decides the answers of Base again. It requires feature level 27.
+	ReadsNothing bool `json:"reads_nothing,omitempty"`
 }
 
 // Extraction is the manifest of everything that has been extracted from a source so far, including by the earlier
@@ -44,14 +47,14 @@ type Extraction struct {
 	Outdated bool `json:"outdated,omitempty"`
 	// Skipped has the files of a directory or bucket that the plan did not select for reading.
 	Skipped []SkippedFiles `json:"skipped,omitempty"`
-	// Written is the ID of a copy of Dataset in which names keep the source's spelling, such as 12.0 instead of 12 (see
-	// Events.JoinNumbers). It is empty if no name differs. The next extraction continues from this copy, because later
-	// events may show that 12 and 12.0 are different names. With RevisedBy, the copy also has each answer's Event.Updated, and
-	// the answers that have moved to another student.
+	// Written is the ID of the stored records, from which the next extraction continues. It is empty if they equal Dataset.
+	// The records have the answers that have moved, are withdrawn or are hidden (see dataplane.RecordState), and with RevisedBy
+	// each answer's Event.Updated. Their names keep the source's spelling, because later events may show that 12 and 12.0 are
+	// different names (see Events.JoinNumbers).
 	Written string `json:"written,omitempty"`
 	// RevisedBy is the column that orders the revisions of an answer; see Events.Revises. It is empty below feature level 26.
 	RevisedBy string `json:"revised_by,omitempty"`
-	// Moved is the number of answers that Dataset omits, because a newer record has given them to another student.
+	// Moved is the number of answers that Dataset omits, because a newer record has given them to another student or item.
 	Moved int64 `json:"moved,omitempty"`
 	// Narrowed sums RevisionCounts.Narrowed over this extraction and those that it continues.
 	Narrowed int64 `json:"narrowed,omitempty"`
@@ -85,7 +88,27 @@ type Extraction struct {
 	UnacceptedGap int64 `json:"unaccepted_gap,omitempty"`
 	// Retained is the number of stored answers that this extraction's reread kept, because the source lacked them.
 	Retained int64 `json:"retained,omitempty"`
+
+	// The remaining fields require feature level 27.
+
+	// MoveRule is the rule that has decided Moved.
+	MoveRule MoveRule `json:"move_rule,omitempty"`
+	// Omitted counts the other records in Written that Dataset lacks.
+	Omitted Omitted `json:"omitted,omitzero"`
+	// RetainsOmitted is like Retained > 0, but for records and markers that affect Dataset without being in it.
+	RetainsOmitted bool `json:"retains_omitted,omitempty"`
+	// DerivesConstants is true if only Dataset has FirstTry and Options, because Written keeps the values of an earlier column.
+	DerivesConstants bool `json:"derives_constants,omitempty"`
+	// FilterDigest identifies the job's data.filter. It is empty without a filter.
+	FilterDigest string `json:"filter_digest,omitempty"`
+	// Filters has those of the job's filters whose columns are not stored. Their values are masked.
+	Filters []settings.Filter `json:"filters,omitempty"`
+	// PassedFilters has earlier values of Filters; see dataplane.Hidden.
+	PassedFilters [][]settings.Filter `json:"passed_filters,omitempty"`
 }
+
+// KeepsRecords reports whether the extraction has the format of feature level 27, with markers and scaled revisions.
+func (e *Extraction) KeepsRecords() bool { return e.MoveRule != MoveIfUnique }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a
 // file without dates, because its event has a sequence number.

@@ -12,49 +12,40 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// Moves lists the answers that a newer record has given to another student.
-type Moves struct {
-	// From has the sorted IDs of the answers that each student has lost.
-	From    map[string][]string
-	Answers int64 // number of IDs in From
-	// Refused counts the answers that look moved, but stay because their IDs may be attempt numbers.
-	Refused int64
-}
-
-// Remove removes the moved answers from a student's events, in place.
-func (m Moves) Remove(events []dataplane.Event) []dataplane.Event {
-	if len(events) == 0 || m.From[events[0].Student] == nil {
-		return events
-	}
-	return slices.DeleteFunc(events, m.has)
-}
-
-func (m Moves) has(e dataplane.Event) bool {
-	_, isLost := slices.BinarySearch(m.From[e.Student], e.ID)
-	return isLost
-}
-
 // ownerBuckets is the number of groups of IDs, of which only one is in memory at a time.
 const ownerBuckets = 256
 
-// Owners finds the answer IDs that several students have. It is not safe for concurrent use.
+// Owners compares the answers that share an ID, across all students. It is not safe for concurrent use.
 type Owners struct {
+	// Rule must be set before the first student is added.
+	Rule MoveRule
+
 	spill    *spill
 	seed     maphash.Seed // selects buckets, which do not affect the result
 	buckets  [ownerBuckets]recordLog
 	students []string
-	selects  func(owner string) bool // limits the moves to those with such a new owner, unless it is nil
+	answers  []int64 // the number of each student's answers that are not withdrawn
 
-	moves      Moves
-	isReused   bool            // different answers of different students have one ID
+	outdated   []outdatedClaim
+	reused     int64           // see Moves.Reused
+	isShared   bool            // different answers of different students have one ID
 	soleOwners map[uint64]bool // up to two students who have an ID that no other student has
 }
 
-// claim is a student's answer with an ID.
+// claim is a student's answer or marker with an ID.
 type claim struct {
 	id, item      string
 	student       uint64 // index in Owners.students
 	time, updated int64
+	state         dataplane.RecordState
+}
+
+// outdatedClaim is an answer for whose ID and time another answer has a newer record.
+type outdatedClaim struct {
+	key            dataplane.AnswerKey
+	student, owner uint64 // the owner has the newest record
+	revision       int64  // of the newest record
+	isHidden       bool
 }
 
 // NewOwners returns an empty collection that spills to dir. The caller must call Close.
@@ -65,59 +56,40 @@ func NewOwners(dir string) *Owners {
 // Close removes the temporary file.
 func (o *Owners) Close() { o.spill.close() }
 
-// AddStudent adds all events of a student. They must have only the newest revision of each answer; see Events.Revises.
-func (o *Owners) AddStudent(events []dataplane.Event) error {
+// AddStudent adds all records of a student. They must have only the newest revision of each answer; see Events.Revises.
+func (o *Owners) AddStudent(records []dataplane.Event) error {
 	student := uint64(len(o.students))
-	o.students = append(o.students, strings.Clone(events[0].Student))
-	for k := range events {
-		e := &events[k]
-		isFurtherSkill := k > 0 && e.ID == events[k-1].ID && e.Item == events[k-1].Item
-		if e.ID == "" || isFurtherSkill {
+	o.students = append(o.students, strings.Clone(records[0].Student))
+	o.answers = append(o.answers, 0)
+	markers := FindMarkers(records)
+	var counted answerCounter
+	for k := range records {
+		e := &records[k]
+		if !e.State.IsMarker() {
+			if markers.Withdraws(e) || counted.add(e) == 0 {
+				continue
+			}
+			o.answers[student]++
+		}
+		if e.ID == "" {
 			continue
 		}
-		b := &o.buckets[maphash.String(o.seed, e.ID)%ownerBuckets]
-		b.tail = appendText(b.tail, e.ID)
-		b.tail = appendText(b.tail, value.WithoutDecimals(e.Item))
-		b.tail = binary.AppendUvarint(b.tail, student)
-		b.tail = binary.AppendVarint(b.tail, e.Time)
-		b.tail = binary.AppendVarint(b.tail, e.Updated)
-		if err := b.flush(o.spill, bucketBlock); err != nil {
+		if err := o.addClaim(student, e); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// FindMoves may be called once, after the last student. An answer has moved if another student has a newer record with the same ID,
-// item and time, and if IDs are otherwise unique across students.
-func (o *Owners) FindMoves() (Moves, error) {
-	o.moves.From = map[string][]string{}
-	for k := range o.buckets {
-		records, err := o.buckets[k].readAll(nil, o.spill)
-		if err != nil {
-			return Moves{}, err
-		}
-		o.compareClaims(decodeClaims(records))
-	}
-	// A class may answer the same items at the same times. But if its IDs count attempts, only the student with the
-	// most attempts has IDs that no other student has.
-	if o.isReused || len(o.soleOwners) < 2 {
-		return Moves{Refused: o.moves.Answers}, nil
-	}
-	for _, ids := range o.moves.From {
-		slices.Sort(ids)
-	}
-	return o.moves, nil
-}
-
-// FindStoredMoves adds all students of a dataset with revisions, and returns the result of FindMoves.
-func (o *Owners) FindStoredMoves(ctx context.Context, b Blobs, records *Manifest) (Moves, error) {
-	for k := range records.Parts {
-		if err := records.ReadPartStudents(ctx, b, k, o.AddStudent); err != nil {
-			return Moves{}, err
-		}
-	}
-	return o.FindMoves()
+func (o *Owners) addClaim(student uint64, e *dataplane.Event) error {
+	b := &o.buckets[maphash.String(o.seed, e.ID)%ownerBuckets]
+	b.tail = appendText(b.tail, e.ID)
+	b.tail = appendText(b.tail, value.WithoutDecimals(e.Item))
+	b.tail = binary.AppendUvarint(b.tail, student)
+	b.tail = binary.AppendVarint(b.tail, e.Time)
+	b.tail = binary.AppendVarint(b.tail, e.Updated)
+	b.tail = binary.AppendUvarint(b.tail, uint64(e.State))
+	return b.flush(o.spill, bucketBlock)
 }
 
 func decodeClaims(records []byte) (claims []claim) {
@@ -130,45 +102,133 @@ func decodeClaims(records []byte) (claims []claim) {
 		c.student = r.uvarint()
 		c.time = r.varint()
 		c.updated = r.varint()
+		c.state = dataplane.RecordState(r.uvarint())
 		claims = append(claims, c)
 	}
 	return claims
 }
 
+// FindMoves applies o.Rule. It may be called once, after the last student.
+func (o *Owners) FindMoves() (Moves, error) {
+	for k := range o.buckets {
+		records, err := o.buckets[k].readAll(nil, o.spill)
+		if err != nil {
+			return Moves{}, err
+		}
+		o.compareClaims(decodeClaims(records))
+	}
+	moves := Moves{From: map[string][]string{}, Keys: map[string][]dataplane.AnswerKey{}}
+	if o.Rule == MoveRows {
+		moves.Reused = o.reused
+	}
+	hasMoved := o.newMoveTest()
+	for _, c := range o.outdated {
+		student := o.students[c.student]
+		switch {
+		case !hasMoved(c):
+			moves.Refused += int64(boolToBit(!c.isHidden))
+			continue
+		case o.Rule == MoveIfUnique:
+			moves.From[student] = append(moves.From[student], c.key.ID)
+		default:
+			moves.Keys[student] = append(moves.Keys[student], c.key)
+		}
+		moves.Answers++
+	}
+	moves.sort()
+	return moves, nil
+}
+
+// FindStoredMoves adds all students of a dataset with revisions, and returns the result of FindMoves.
+func (o *Owners) FindStoredMoves(ctx context.Context, b Blobs, records *Manifest) (Moves, error) {
+	if o.Rule == MoveNothing {
+		return Moves{}, nil
+	}
+	for k := range records.Parts {
+		if err := records.ReadPartStudents(ctx, b, k, o.AddStudent); err != nil {
+			return Moves{}, err
+		}
+	}
+	return o.FindMoves()
+}
+
+// newMoveTest returns a function that reports whether o.Rule takes an outdated answer from its student.
+func (o *Owners) newMoveTest() func(outdatedClaim) bool {
+	// A class may answer the same items at the same times. But if its IDs count attempts, only the student with the
+	// most attempts has IDs that no other student has.
+	looksUnique := !o.isShared && len(o.soleOwners) >= 2
+	if o.Rule == MoveAccounts && looksUnique {
+		isMerged := o.findMergedAccounts()
+		return func(c outdatedClaim) bool { return isMerged[c.student] }
+	}
+	movesAll := o.Rule == MoveRows || (o.Rule == MoveIfUnique && looksUnique)
+	return func(outdatedClaim) bool { return movesAll }
+}
+
+// findMergedAccounts returns the students who have only outdated answers, all of which one other student owns.
+func (o *Owners) findMergedAccounts() map[uint64]bool {
+	taken := map[[2]uint64]int64{} // by student and owner
+	isMerged := map[uint64]bool{}
+	for _, c := range o.outdated {
+		pair := [2]uint64{c.student, c.owner}
+		taken[pair]++
+		if c.student != c.owner && taken[pair] == o.answers[c.student] {
+			isMerged[c.student] = true
+		}
+	}
+	return isMerged
+}
+
 // compareClaims compares the claims of one bucket, ID by ID.
 func (o *Owners) compareClaims(claims []claim) {
-	slices.SortFunc(claims, func(a, b claim) int { return strings.Compare(a.id, b.id) })
+	slices.SortFunc(claims, func(a, b claim) int {
+		if order := strings.Compare(a.id, b.id); order != 0 {
+			return order
+		}
+		return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(b.updated, a.updated), cmp.Compare(a.student, b.student))
+	})
 	for len(claims) > 0 {
 		end := 1
 		for end < len(claims) && claims[end].id == claims[0].id {
 			end++
 		}
-		o.settleID(claims[:end])
+		o.compareID(claims[:end])
 		claims = claims[end:]
 	}
 }
 
-// settleID compares the claims to one ID.
-func (o *Owners) settleID(claims []claim) {
-	newest := slices.MaxFunc(claims, func(a, b claim) int { return cmp.Compare(a.updated, b.updated) })
-	if !slices.ContainsFunc(claims, func(c claim) bool { return c.student != newest.student }) {
-		if len(o.soleOwners) < 2 {
-			o.soleOwners[newest.student] = true
-		}
+// compareID compares the claims to one ID. They are sorted by time, and then from the newest to the oldest.
+func (o *Owners) compareID(claims []claim) {
+	first := claims[0]
+	hasOneStudent := !slices.ContainsFunc(claims, func(c claim) bool { return c.student != first.student })
+	hasOneAnswer := !slices.ContainsFunc(claims, func(c claim) bool { return c.item != first.item || c.time != first.time })
+	if hasOneStudent && len(o.soleOwners) < 2 {
+		o.soleOwners[first.student] = true
+	}
+	o.isShared = o.isShared || (!hasOneStudent && !hasOneAnswer)
+	if len(claims) == 1 || (o.Rule == MoveIfUnique && (hasOneStudent || !hasOneAnswer)) {
 		return
 	}
-	if slices.ContainsFunc(claims, func(c claim) bool { return c.item != newest.item || c.time != newest.time }) {
-		o.isReused = true
-		return
+	if hasSeveralTimes(claims) {
+		o.reused++
 	}
-	if o.selects != nil && !o.selects(o.students[newest.student]) {
-		return
-	}
+	newest := first
 	for _, c := range claims {
-		if c.updated < newest.updated {
-			student := o.students[c.student]
-			o.moves.From[student] = append(o.moves.From[student], strings.Clone(c.id))
-			o.moves.Answers++
+		if c.time != newest.time {
+			newest = c
 		}
+		if c.updated == newest.updated || c.state.IsMarker() {
+			continue
+		}
+		key := dataplane.AnswerKey{ID: strings.Clone(c.id), Item: strings.Clone(c.item)}
+		o.outdated = append(o.outdated, outdatedClaim{
+			key: key, student: c.student, owner: newest.student, revision: newest.updated, isHidden: c.state.IsHidden(),
+		})
 	}
+}
+
+// hasSeveralTimes reports whether the answers among some claims have different times.
+func hasSeveralTimes(claims []claim) bool {
+	first := slices.IndexFunc(claims, func(c claim) bool { return !c.state.IsMarker() })
+	return slices.ContainsFunc(claims, func(c claim) bool { return !c.state.IsMarker() && c.time != claims[first].time })
 }

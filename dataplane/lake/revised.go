@@ -6,36 +6,40 @@ import (
 	"cohort/dataplane"
 )
 
-// Revised is the result of Events.Revise.
+// Revised is the result of Events.Decide.
 type Revised struct {
-	// Events has the answers that no newer record replaces. The caller must close it.
-	Events *Events
-	Counts RevisionCounts
-	Moves  Moves
+	// Events has the answers. The caller must close it.
+	Events  *Events
+	Counts  RevisionCounts
+	Moves   Moves
+	Omitted Omitted
 	// Vacated counts the students whose answers have all moved to other students.
 	Vacated int64
 }
 
-// Revise applies the revisions in a collection that has Revises set. The result is an ordinary collection, whose dataset has no trace of
-// the replaced records. It spills to dir.
+// Revise is Decide with the policy of feature level 26.
+//
+// Deprecated: Use Decide.
 func (e *Events) Revise(ctx context.Context, dir string) (r Revised, err error) {
-	owners := NewOwners(dir)
-	defer owners.Close()
-	if _, err := e.eachRevised(ctx, owners.AddStudent); err != nil {
-		return r, err
-	}
-	if r.Moves, err = owners.FindMoves(); err != nil {
+	return e.Decide(ctx, dir, Policy{})
+}
+
+// Decide applies Policy.Decide to a collection of records. The result is an ordinary collection, whose dataset has no trace of the
+// other records. It spills to dir.
+func (e *Events) Decide(ctx context.Context, dir string, p Policy) (r Revised, err error) {
+	if r.Moves, err = e.findMoves(ctx, dir, p.Moves); err != nil {
 		return r, err
 	}
 	r.Events = e.NewWithoutRevisions()
 	r.Events.SpillTo(dir)
-	r.Counts, err = e.eachRevised(ctx, func(events []dataplane.Event) error {
-		events = r.Moves.Remove(events)
-		if len(events) == 0 {
+	r.Counts, err = e.eachRevised(ctx, func(records []dataplane.Event) error {
+		answers, omitted := p.Decide(records, r.Moves)
+		r.Omitted.Add(omitted)
+		if len(answers) == 0 && omitted == (Omitted{}) {
 			r.Vacated++
 		}
-		for _, event := range events {
-			if err := r.Events.Add(event); err != nil {
+		for k := range answers {
+			if err := r.Events.AddFrom(&answers[k]); err != nil {
 				return err
 			}
 		}
@@ -47,10 +51,25 @@ func (e *Events) Revise(ctx context.Context, dir string) (r Revised, err error) 
 	return r, err
 }
 
-// NewWithoutRevisions returns an empty collection for the answers that remain after the revisions in e.
+func (e *Events) findMoves(ctx context.Context, dir string, rule MoveRule) (Moves, error) {
+	if !e.Revises || rule == MoveNothing {
+		return Moves{}, nil
+	}
+	owners := NewOwners(dir)
+	defer owners.Close()
+	owners.Rule = rule
+	if _, err := e.eachRevised(ctx, owners.AddStudent); err != nil {
+		return Moves{}, err
+	}
+	return owners.FindMoves()
+}
+
+// NewWithoutRevisions returns an empty collection for the answers that the records in e give.
 func (e *Events) NewWithoutRevisions() *Events {
 	empty := NewEvents()
 	empty.Once = e.Once
+	empty.Uncorrected = e.Uncorrected
+	empty.Unplaced = e.Unplaced
 	empty.UnorderedSubmissions = e.UnorderedSubmissions
 	empty.Groups = e.Groups
 	return empty

@@ -20,6 +20,8 @@ type RevisionCounts struct {
 	Narrowed int64 // answers that have lost skills and gained none; see HasFewerSkills
 	// Immediate counts the retagged answers whose student has no other record between the two revisions.
 	Immediate int64
+	// Retried counts the answers whose newest revision has another outcome and a later time, as a second try has.
+	Retried int64
 }
 
 func (c *RevisionCounts) add(o RevisionCounts) {
@@ -28,6 +30,7 @@ func (c *RevisionCounts) add(o RevisionCounts) {
 	c.Retagged += o.Retagged
 	c.Narrowed += o.Narrowed
 	c.Immediate += o.Immediate
+	c.Retried += o.Retried
 }
 
 // keepNewestRevisions implements Events.Revises for a student's events, which must be in canonical order. The result is in that
@@ -52,7 +55,7 @@ func (m *recordMerger) keepNewestRevisions(rows []arrivedEvent, bySubmission boo
 	slices.SortStableFunc(shared, func(a, b arrivedEvent) int { return compareAnswers(&a, &b) })
 	isSameAnswer := func(a, b *arrivedEvent) bool { return compareAnswers(a, b) == 0 }
 	revised := shared[:0]
-	eachRun(shared, isSameAnswer, func(records []arrivedEvent) { revised = append(revised, m.reviseAnswer(records)...) })
+	eachRun(shared, isSameAnswer, func(records []arrivedEvent) { revised = append(revised, m.reviseWithMarkers(records)...) })
 	kept = insertByTime(kept, revised)
 	sortEvents(kept, bySubmission)
 	return kept
@@ -80,12 +83,49 @@ func insertByTime(rows, added []arrivedEvent) []arrivedEvent {
 	return rows
 }
 
+// reviseWithMarkers is like reviseAnswer for events that may be markers. A marker remains only if it is newer than all records.
+// The withdrawn records then remain too, because a later revision would keep their time.
+func (m *recordMerger) reviseWithMarkers(events []arrivedEvent) []arrivedEvent {
+	isMarker := func(e arrivedEvent) bool { return e.State.IsMarker() }
+	if !slices.ContainsFunc(events, isMarker) {
+		return m.reviseAnswer(events)
+	}
+	markers := slices.DeleteFunc(slices.Clone(events), func(e arrivedEvent) bool { return !isMarker(e) })
+	records := slices.DeleteFunc(events, isMarker)
+	if len(records) == 0 {
+		return append(records, mergeMarkers(markers))
+	}
+	records = m.reviseAnswer(records)
+	markers = slices.DeleteFunc(markers, func(e arrivedEvent) bool { return e.Updated <= records[0].Updated })
+	if len(markers) == 0 {
+		return records
+	}
+	marker := mergeMarkers(markers)
+	marker.Time = records[0].Time
+	if marker.State == dataplane.Moved { // the records belong to an erased student
+		records = records[:0]
+	}
+	return append(records, marker)
+}
+
+// mergeMarkers returns the first of an answer's markers, with the highest revision and state of all.
+func mergeMarkers(markers []arrivedEvent) arrivedEvent {
+	merged := markers[0]
+	for k := range markers {
+		merged.Updated = max(merged.Updated, markers[k].Updated)
+		merged.State = max(merged.State, markers[k].State)
+	}
+	return merged
+}
+
 // reviseAnswer returns the newest revision of an answer, with one event for each skill, at the place of the answer's earliest
 // record. records must be in canonical order, and are overwritten.
 func (m *recordMerger) reviseAnswer(records []arrivedEvent) []arrivedEvent {
 	time, order := records[0].Time, records[0].Order
 	slices.SortFunc(records, func(a, b arrivedEvent) int {
-		return cmp.Or(cmp.Compare(b.Updated, a.Updated), cmp.Compare(a.Skill, b.Skill), cmp.Compare(b.arrival, a.arrival))
+		return cmp.Or(
+			cmp.Compare(b.Updated, a.Updated), cmp.Compare(a.Skill, b.Skill), cmp.Compare(a.State, b.State), cmp.Compare(b.arrival, a.arrival),
+		)
 	})
 	newest, older := cutRevision(records)
 	if len(older) > 0 {
@@ -119,6 +159,9 @@ func (m *recordMerger) countChange(newest, older []arrivedEvent) {
 	for len(rest) > 0 && !slices.ContainsFunc(before, isStored) {
 		before, rest = cutRevision(rest)
 	}
+	if newest[0].Correct != before[0].Correct && newest[0].Time > before[0].Time {
+		m.Revisions.Retried++
+	}
 	skills, oldSkills := skillsOf(newest), skillsOf(before)
 	if slices.Equal(skills, oldSkills) {
 		m.Revisions.Changed += int64(boolToBit(newest[0].Correct != before[0].Correct))
@@ -142,9 +185,6 @@ func (m *recordMerger) countChange(newest, older []arrivedEvent) {
 		m.Revisions.Narrowed++
 	}
 }
-
-// areSecondsApart reports whether two revisions are Unix times, in any unit, that differ by at most about three seconds.
-func areSecondsApart(earlier, later int64) bool { return later-earlier <= later/500_000_000 }
 
 // skillsOf returns the distinct skills of records that are sorted by skill.
 func skillsOf(records []arrivedEvent) (skills []string) {

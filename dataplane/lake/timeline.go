@@ -195,6 +195,7 @@ func (m *recordMerger) merge(rows []arrivedEvent) []arrivedEvent {
 
 func (m *recordMerger) add(e arrivedEvent) {
 	r, ok := RecordOf(&e.Event)
+	ok = ok && e.State == dataplane.Visible
 	at, repeats := m.places[r]
 	if !ok || !repeats {
 		if ok {

@@ -30,6 +30,8 @@ type Input struct {
 	SharedItems bool
 	HasBaseline bool // see PartInput
 	AddedSkills AddedSkills
+	// Withdrawn is the number of answers that newer records have withdrawn since the last accepted dataset, which has BaselineEvents.
+	Withdrawn, BaselineEvents int64
 }
 
 // Counts has the row counts of an extraction.

@@ -125,3 +125,21 @@ func (c rewrites) finding(gate, change string, changed int64, tolerance float64)
 		text:    fmt.Sprintf("%s of the accepted answers now have %s", formatPercent(fraction), change),
 	}
 }
+
+// withdrawalFinding treats withdrawn answers like regraded answers. withdrawn is Input.Withdrawn, which may include answers
+// that were never accepted, so only as many count as are missing.
+func (c rewrites) withdrawalFinding(withdrawn, baselineEvents int64) finding {
+	accepted := c.missing + c.found
+	if withdrawn <= 0 || c.missing == 0 {
+		return finding{}
+	}
+	fraction := min(ratioOf(withdrawn, baselineEvents), ratioOf(c.missing, accepted))
+	return finding{
+		gate:    gateRate,
+		name:    "accepted answers that newer records have withdrawn",
+		value:   fraction,
+		bound:   max(maxRegraded, ratioOf(minRewritten, accepted)),
+		notable: fraction > ratioOf(minRewritten, accepted),
+		text:    fmt.Sprintf("%s of the accepted answers now have a newer record that the job excludes", formatPercent(fraction)),
+	}
+}

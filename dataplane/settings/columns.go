@@ -30,6 +30,10 @@ type Columns struct {
 	Order string `json:"order,omitempty" yaml:"order,omitempty"`
 	// ID is a column that uniquely identifies an answer. It also orders answers whose timestamp and `order` are equal.
 	ID string `json:"id,omitempty" yaml:"id"`
+	// IDUnique says whether `id` is unique across students and items, as a row's primary key is. With `true`, a newer record with the
+	// same ID and time also replaces the answer's student and item. With `false`, no answer moves, which suits IDs of teams' submissions or of
+	// quizzes. Without this key, cohort follows only the merge of a whole account, and warns. It needs `updated` or a PostgreSQL source.
+	IDUnique *bool `json:"id_unique,omitempty" yaml:"id_unique,omitempty"`
 	// Updated is the column of a record's modification time or revision number. If an answer has several records, cohort
 	// uses the newest record's outcome and, with `id`, its skills. For Kafka, `$timestamp` can be used. Without this key, the
 	// record that was read last gives the outcome, and the skills of all records are combined. The special value `$first` selects

@@ -75,12 +75,17 @@ func (a *accounts) add(student, site string) (isErased bool) {
 	}
 	student = strings.Clone(student)
 	site = strings.Clone(site)
-	isErased = a.matchErased && a.isErasedInOtherForm(student, site)
+	isErased = a.isErased(student, site)
 	a.erased[account{student, site}] = isErased
 	if !isErased && !value.Missing(site) {
 		a.addSite(student, detect.NormalSite(site))
 	}
 	return isErased
+}
+
+// isErased is like add, but records nothing.
+func (a *accounts) isErased(student, site string) bool {
+	return a.matchErased && a.isErasedInOtherForm(student, site)
 }
 
 // isErasedInOtherForm reports whether the student was erased under the ID of a mapping that adds, omits or reorders the site.

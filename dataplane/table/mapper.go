@@ -39,6 +39,10 @@ type Mapper struct {
 	CompactDates bool
 	// OptionalDetails lets a file lack the columns of first_try, options and updated, which a lake's older files may predate.
 	OptionalDetails bool
+	// KeepsRecords selects the rules of feature level 27 for data.columns.updated; see Reader.Mark and lake.ScaleRevision.
+	KeepsRecords bool
+	// HidesFiltered converts the rows that a filter excludes to events with the state dataplane.Hidden, instead of dropping them.
+	HidesFiltered bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields
 	builtIns   [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
@@ -47,6 +51,7 @@ type Mapper struct {
 	bounds     Bounds
 	zone       *time.Location                      // used for times without a zone
 	event      dataplane.Event                     // event of the last row
+	isExcluded bool                                // the job excludes the last row; see exclude
 	skills     []string                            // skills of the last row
 	kinds      [schema.NumFields]literal.ByteKinds // kinds of bytes in the last row's raw values
 	markers    schema.Values                       // missing-value markers in the last row
@@ -184,6 +189,7 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string, fault *schema.Fault) {
 	e = &m.event
 	m.event = dataplane.Event{}
+	m.isExcluded = false
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil
@@ -195,7 +201,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		}
 	}
 	if slices.Contains(m.c.Correct.Drop, v[schema.FieldCorrect]) {
-		return e, m.names[schema.FieldCorrect] + " is " + cmp.Or(v[schema.FieldCorrect], "empty"), nil
+		return e, m.exclude(m.names[schema.FieldCorrect] + " is " + cmp.Or(v[schema.FieldCorrect], "empty")), nil
 	}
 
 	dropReason, fault = m.findSkills(v)
@@ -204,7 +210,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	}
 	e.Correct, dropReason, fault = m.parseAnswer(v)
 	if fault != nil || dropReason != "" {
-		return e, dropReason, fault
+		return e, m.exclude(dropReason), fault
 	}
 	e.Time, fault = m.parseTime(v[schema.FieldTime])
 	if fault != nil {
@@ -226,9 +232,9 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		return e, "", m.fault(schema.FieldOrder, "the value is no whole number")
 	}
 	m.hasDetail[schema.FieldUpdated] = m.hasDetail[schema.FieldUpdated] || v[schema.FieldUpdated] != ""
-	e.Updated, ok = m.parseUpdated(v[schema.FieldUpdated])
-	if !ok {
-		return e, "", m.fault(schema.FieldUpdated, "the value is neither a whole number nor a time such as 2006-01-02 15:04:05")
+	e.Updated, fault = m.parseUpdated(v[schema.FieldUpdated])
+	if fault != nil {
+		return e, "", fault
 	}
 
 	e.Student = m.mask.Mask(v[schema.FieldStudent])
@@ -284,7 +290,7 @@ func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.
 		m.mergeSpellings(v)
 	}
 	if m.filters != nil {
-		dropReason = m.filterSkills()
+		dropReason = m.excludeByFilter(m.filterSkills())
 	}
 	if dropReason == "" && len(m.skills) == 0 {
 		m.noteUnskilled()
@@ -385,22 +391,6 @@ func isShortened(id string) bool {
 func (m *Mapper) isConfiguredAnswer(s string) bool {
 	c := m.c.Correct
 	return s != "" && (s == c.Right || s == c.Wrong || slices.Contains(c.Drop, s))
-}
-
-// parseUpdated parses a record's modification time, in microseconds, or its version number. An empty string gives 0.
-func (m *Mapper) parseUpdated(s string) (int64, bool) {
-	if s == "" {
-		return 0, true
-	}
-	if n, ok := literal.ParseWhole(s); ok {
-		return n, true
-	}
-	order := timeparse.DateOrderOf(m.c.TimeFormat)
-	at, fault := timeparse.Read(s, order, m.zone, schema.NewestRules)
-	if fault != timeparse.NoFault {
-		at, fault = m.readTime(s, order) // the time may have a zone name
-	}
-	return at, fault == timeparse.NoFault
 }
 
 // parseOrder parses a whole number that orders events of equal time. An empty text is 0.

@@ -25,6 +25,8 @@ type Reader struct {
 	// EmitColumns, if set, may be called instead of Emit or Placed with consecutive events of a file. It must not modify or
 	// retain the events.
 	EmitColumns func(*lake.EventColumns) error
+	// Mark, if set, is called with a marker for each row that a filter or its grade excludes. It needs Mapper.KeepsRecords.
+	Mark func(marker dataplane.Event) error
 	// Answer, if set, is called once for each row that is kept, before the row's events are emitted. v holds the row's
 	// unmasked values.
 	Answer func(v *schema.Values, e dataplane.Event)
@@ -60,7 +62,7 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 		return r.reject(at(), fault, v)
 	case dropReason != "":
 		r.Stats.countDropped(dropReason, at)
-		return nil
+		return r.markExcluded(v)
 	}
 	r.Stats.Kept++
 	r.surveyRow(v)

@@ -29,6 +29,7 @@ func (r *Reader) Resolve(read func(*Reader) error) error {
 	switch {
 	case r.c.Updated == settings.FirstRecord && r.c.ID != "":
 		err = r.findDroppedAttempts(read)
+	case r.Mark != nil && r.KeepsRecords: // markers withdraw the older records
 	case r.c.Updated != settings.FirstRecord && r.c.Updated != "" && len(r.filters) > 0:
 		err = r.findFilteredRevisions(read)
 	}
@@ -47,6 +48,7 @@ func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *sc
 	m.Sequences = r.Sequences
 	m.CompactDates = r.CompactDates
 	m.OptionalDetails = r.OptionalDetails
+	m.KeepsRecords = r.KeepsRecords
 	return &Reader{
 		Mapper: m,
 		Again:  r.Again,
@@ -75,7 +77,7 @@ func (m *Mapper) selectRow(v *schema.Values) string {
 	if m.parents && isParent(v) {
 		return parentReason
 	}
-	return m.filterCells(v)
+	return m.excludeByFilter(m.filterCells(v))
 }
 
 // dependentReason returns why the current row is dropped together with another row of its answer, or because its student

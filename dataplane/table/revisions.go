@@ -11,6 +11,7 @@ import (
 
 // If data.columns.updated names a column, the newest record of an answer replaces the older ones. If a filter drops that
 // record, the older records are dropped too. Otherwise an answer that was marked as invalid later would still count.
+// This file serves mappings without an ID, and feature levels below 27. Otherwise markers do that; see Reader.Mark.
 
 const filteredRevisionReason = "a newer record of the answer is excluded by data.filter"
 
@@ -68,8 +69,8 @@ func (r *Reader) findFilteredRevisions(read func(*Reader) error) error {
 // add records the revision of a row if m's filters drop the row and it is the newest such record of its answer.
 func (f *filteredRevisions) add(m *Mapper, v *schema.Values) {
 	f.rows++
-	updated, isValid := m.parseUpdated(strings.TrimSpace(v[schema.FieldUpdated]))
-	if !isValid || m.filterCells(v) == "" {
+	updated, fault := m.parseUpdated(strings.TrimSpace(v[schema.FieldUpdated]))
+	if fault != nil || m.filterCells(v) == "" {
 		return
 	}
 	answer, ok := m.answerOf(f.seed, v)

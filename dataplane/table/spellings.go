@@ -11,9 +11,7 @@ import (
 // mergeSpellings replaces the item and the skills of a row with their value.Spelling, if data.columns.merge_spellings
 // lists the field.
 func (m *Mapper) mergeSpellings(v *schema.Values) {
-	if slices.Contains(m.c.MergeSpellings, settings.MergeItem) {
-		v[schema.FieldItem] = m.spellingOf(value.Name(v[schema.FieldItem]))
-	}
+	m.mergeItemSpelling(v)
 	if !slices.Contains(m.c.MergeSpellings, settings.MergeSkill) {
 		return
 	}
@@ -25,6 +23,12 @@ func (m *Mapper) mergeSpellings(v *schema.Values) {
 		}
 	}
 	m.skills = merged
+}
+
+func (m *Mapper) mergeItemSpelling(v *schema.Values) {
+	if slices.Contains(m.c.MergeSpellings, settings.MergeItem) {
+		v[schema.FieldItem] = m.spellingOf(value.Name(v[schema.FieldItem]))
+	}
 }
 
 // spellingOf returns value.Spelling(name), or "" if the result is a missing-value marker, as it is for "None.". An

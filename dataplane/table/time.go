@@ -37,9 +37,7 @@ func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 			return m.parseDateTime(s)
 		}
 		at, ok = m.parseTimeNumber(s)
-		// With fewer than eight significant digits, a Unix time in seconds has a resolution worse than 100 seconds.
-		lacksDigits := len(s) < len("1.7356503E+09") && isShortened(s)
-		if lacksDigits && !m.Rules.Before(schema.FormRules) {
+		if lacksDigits(s) && !m.Rules.Before(schema.FormRules) {
 			return 0, m.fault(schema.FieldTime, "a spreadsheet has shortened the number to one such as 1.7E+12, so that several are the same: save the column as text")
 		}
 	}
@@ -52,6 +50,12 @@ func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 		return m.otherNumberByEarlierRules(s, at, ok)
 	}
 	return m.parseOtherNumber(s, at, ok)
+}
+
+// lacksDigits reports whether a spreadsheet has shortened a number too much for a time. With fewer than eight significant digits, a
+// Unix time in seconds has a resolution worse than 100 seconds.
+func lacksDigits(number string) bool {
+	return len(number) < len("1.7356503E+09") && isShortened(number)
 }
 
 // implausibleTimeFault explains why a number is not accepted as a time. fits is false if the time overflows an int64.
@@ -110,7 +114,7 @@ func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 	at, fault := m.readTime(s, m.order)
 	if fault == timeparse.Ambiguous {
 		if m.orderFault == nil {
-			m.orderFault = m.findDateOrder()
+			m.order, m.orderFault = m.dateOrderOf(schema.FieldTime)
 		}
 		if m.orderFault != nil {
 			return 0, m.orderFault
@@ -139,24 +143,22 @@ func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 	return 0, m.fault(schema.FieldTime, "the value is no time: want a date such as 2006-01-02 15:04:05, or a number")
 }
 
-// findDateOrder infers the order of day and month from the whole column. It sets m.order, or returns a fault that
-// explains why it cannot.
-func (m *Mapper) findDateOrder() *schema.Fault {
+// dateOrderOf infers the order of day and month from a field's whole column, or returns a fault that explains why it cannot.
+func (m *Mapper) dateOrderOf(f schema.Field) (timeparse.DateOrder, *schema.Fault) {
 	const advice = "set data.columns.time_format to dmy or mdy"
-	facts := m.factsOf(schema.FieldTime)
+	facts := m.factsOf(f)
+	text := "in all dates of the column either number may be the month: " + advice
 	switch {
 	case facts == nil:
-		return m.formatFault(schema.FieldTime, "either number of the date may be the month: "+advice)
+		text = "either number of the date may be the month: " + advice
 	case facts.isYearFirst():
-		m.order = timeparse.YearFirst
+		return timeparse.YearFirst, nil
 	case facts.notDayFirst && facts.notMonthFirst:
-		return m.formatFault(schema.FieldTime, "some dates have the day first and some the month: make them one form, such as 2006-01-02")
+		text = "some dates have the day first and some the month: make them one form, such as 2006-01-02"
 	case facts.notDayFirst:
-		m.order = timeparse.MonthFirst
+		return timeparse.MonthFirst, nil
 	case facts.notMonthFirst:
-		m.order = timeparse.DayFirst
-	default:
-		return m.formatFault(schema.FieldTime, "in all dates of the column either number may be the month: "+advice)
+		return timeparse.DayFirst, nil
 	}
-	return nil
+	return timeparse.UnknownOrder, m.formatFault(f, text)
 }

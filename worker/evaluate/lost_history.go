@@ -98,6 +98,19 @@ func (c *comparison) countLost(ctx context.Context, dataset string) (wire.LostHi
 	return c.lost.Lost, nil
 }
 
+// readCorrected returns the answers that newer records have moved or withdrawn in the candidate's extraction, if that is known.
+func (c *comparison) readCorrected(ctx context.Context) (lake.Moves, error) {
+	hash := c.a.Stage.Inputs["extraction"]
+	if !lake.ValidHash(hash) {
+		return lake.Moves{}, nil
+	}
+	e, err := lake.ReadExtraction(ctx, c.env.Blobs, hash)
+	if err != nil {
+		return lake.Moves{}, err
+	}
+	return e.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir)
+}
+
 // hasOnlyAttempts reports whether an extraction is known to have read only the attempt log, whose answers stay in the
 // histories whatever a later dataset has.
 func hasOnlyAttempts(ctx context.Context, b lake.Blobs, extraction string) bool {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"sync"
 
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
@@ -20,6 +21,8 @@ type datasetScan struct {
 	c        *comparison
 	datasets loss.Datasets // Old is nil if no lost answers are counted
 	readsIDs bool
+
+	corrected func() (lake.Moves, error) // see loss.Counter; set by run
 }
 
 // scanned is the result of a datasetScan, for one part or for all.
@@ -46,6 +49,7 @@ func (s *scanned) UnmarshalBinary(data []byte) error {
 
 // run scans the parts with the team, and merges their results.
 func (s datasetScan) run(ctx context.Context) (all scanned, err error) {
+	s.corrected = sync.OnceValues(func() (lake.Moves, error) { return s.c.readCorrected(ctx) })
 	costs := make([]int64, len(s.datasets.New.Parts))
 	if s.datasets.Old != nil {
 		copy(costs, s.datasets.Costs())
@@ -90,7 +94,7 @@ func (s datasetScan) scanPart(ctx context.Context, k int, countsLoss bool) (scan
 	defer after.Close()
 
 	ids := map[string]answerIDs{}
-	lost := loss.Counter{Blobs: env.Blobs, Erased: env.Forgotten}.NewAccumulator(s.datasets.New.Mask)
+	lost := loss.Counter{Blobs: env.Blobs, Erased: env.Forgotten, Corrected: s.corrected}.NewAccumulator(s.datasets.New.Mask)
 	err := lake.PairStudents(before, after, func(was, is []dataplane.Event) error {
 		if s.readsIDs && s.c.hasTestedIDs(is) {
 			ids[strings.Clone(is[0].Student)] = packIDs(lake.Steps(is, s.c.data.Set.MultiSkill))

@@ -24,6 +24,7 @@ import (
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/feature"
 	"cohort/dkt/sequence"
+	"cohort/worker/extract"
 	"cohort/worker/stage"
 	"cohort/worker/task"
 	"cohort/worker/train"
@@ -148,8 +149,10 @@ func (run timedRun) assign(r *round, s wire.Stage, production timedRun) wire.Ass
 
 func (run timedRun) runStage(r *round, s wire.Stage, production timedRun) (wire.TaskResult, error) {
 	a := run.assign(r, s, production)
-	if stage.Tasks()[s.Kind] != nil {
-		return stage.Tasks().Run(r.t.Context(), task.Env{Blobs: r.blobs, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}, a)
+	dataTasks := stage.Tasks()
+	maps.Copy(dataTasks, extract.Tasks())
+	if dataTasks[s.Kind] != nil {
+		return dataTasks.Run(r.t.Context(), task.Env{Blobs: r.blobs, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}, a)
 	}
 	all := train.Tasks()
 	maps.Copy(all, Tasks())

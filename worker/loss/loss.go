@@ -74,8 +74,9 @@ type Counter struct {
 	Erased func(context.Context) (dataplane.Forgotten, error)
 	// Ignores selects the events that do not count. It may be nil.
 	Ignores func(*dataplane.Event) bool
-	// Moves returns the answers that corrections have given to other students, which are not lost. It may be nil.
-	Moves func() (lake.Moves, error)
+	// Corrected returns the answers that newer records have moved or withdrawn, which are not lost. It reads all stored records, so
+	// it is called only after a student has lost an answer. It may be nil.
+	Corrected func() (lake.Moves, error)
 }
 
 // CountPart returns the answers in part k of the old dataset that the new dataset lacks.
@@ -112,12 +113,12 @@ func (a *Accumulator) AddStudent(ctx context.Context, before, after []dataplane.
 	a.before = a.appendAnswers(a.before[:0], before)
 	a.after = a.appendAnswers(a.after[:0], after)
 	lost := countLost(a.before, a.after)
-	if lost > 0 && a.counter.Moves != nil {
-		moves, err := a.counter.Moves()
+	if lost > 0 && a.counter.Corrected != nil {
+		corrected, err := a.counter.Corrected()
 		if err != nil {
 			return err
 		}
-		a.before = a.appendAnswers(a.before[:0], moves.Remove(slices.Clone(before)))
+		a.before = a.appendAnswers(a.before[:0], corrected.Remove(slices.Clone(before)))
 		lost = countLost(a.before, a.after)
 	}
 	if lost == 0 {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
@@ -81,7 +82,7 @@ func comparisonErrors(
 		if err != nil && !errors.Is(err, lake.ErrNotFound) { // tolerate a missing extraction: an erasure deletes it if a file name in it contains the student's ID
 			return nil, fmt.Errorf("cannot read the record of how the model's training data was extracted: %w", err)
 		}
-		if err == nil && e.Rules < extractVersionAt(featurelevel.FileOrder) {
+		if err == nil && e.Rules < stagekind.VersionAt(stagekind.Extract, featurelevel.FileOrder) {
 			corrected = "its log was read by a rule that has since been corrected (the old rule used correctness to tell " +
 				"apart rows of one answer, simultaneous answers and repeated records); "
 		}

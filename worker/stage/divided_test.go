@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -147,7 +149,7 @@ func (j *weeklyJob) run(a wire.Assignment) wire.TaskResult {
 	j.t.Helper()
 	j.blobs.reads = map[string]int{}
 	j.blobs.writes = map[string]int{}
-	r, err := Tasks().Run(j.t.Context(), j.env, a)
+	r, err := allTasks().Run(j.t.Context(), j.env, a)
 	if err != nil {
 		j.t.Fatal(err)
 	}
@@ -159,7 +161,7 @@ func (j *weeklyJob) runInTeams(a wire.Assignment) wire.TaskResult {
 	j.t.Helper()
 	want := j.run(a)
 	for _, members := range []int{1, 3, 8} {
-		got, err := teamtest.StartTeam(j.t, members, j.env, a, Tasks().Run).Finish()
+		got, err := teamtest.StartTeam(j.t, members, j.env, a, allTasks().Run).Finish()
 		if err != nil {
 			j.t.Fatalf("%s, %d members: %v", a.Stage.Kind, members, err)
 		}
@@ -370,7 +372,7 @@ func TestValidate_ChecksAgainForADayInAnotherUnit(t *testing.T) {
 		rows[k] = divideBy1000.Replace(rows[k])
 	}
 	a := j.validation(j.extractSecondDay(rows))
-	_, err := teamtest.StartTeam(t, 3, j.env, a, Tasks().Run).Finish()
+	_, err := teamtest.StartTeam(t, 3, j.env, a, allTasks().Run).Finish()
 	if !isGate(err, "have another unit") {
 		t.Errorf("got %v, want a failed gate for the unit of the times", err)
 	}
@@ -386,5 +388,20 @@ func TestFeatures_DoNotDependOnThreads(t *testing.T) {
 	a.Task.Granted.Cores = 5
 	if diff := cmp.Diff(want, j.run(a)); diff != "" {
 		t.Errorf("result (-1 thread +5 threads):\n%s", diff)
+	}
+}
+
+func lakeSettings(t *testing.T, c settings.Columns) wire.ExtractSettings {
+	t.Helper()
+	return wire.ExtractSettings{
+		ImportSettings: wire.ImportSettings{Name: "school", Columns: c},
+		Source:         jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: t.TempDir()}},
+	}
+}
+
+func writeLakeFile(t *testing.T, s wire.ExtractSettings, number int, text string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(s.Source.Lake.URL, fmt.Sprintf("part%d.csv", number)), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
 	}
 }

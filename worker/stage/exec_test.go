@@ -328,7 +328,7 @@ func TestExec_StopsWhenContextEnds(t *testing.T) {
 			cancel(enough)
 		}
 	}
-	_, err := Tasks().Run(ctx, b.env, wire.Assignment{Stage: wire.Stage{
+	_, err := allTasks().Run(ctx, b.env, wire.Assignment{Stage: wire.Stage{
 		Name: "hang/*", Kind: stagekind.Exec,
 		Settings: []byte(`{"command":["sh","-c","sleep 1000 & setsid sleep 1000 & echo ready; trap '' TERM; wait; sleep 1000"]}`),
 	}})

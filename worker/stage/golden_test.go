@@ -32,7 +32,7 @@ func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := Tasks().Run(t.Context(), b.env, wire.Assignment{
+		r, err := allTasks().Run(t.Context(), b.env, wire.Assignment{
 			Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: 1_769_904_000_000, // 2026-02-01
 			Stage: wire.Stage{
 				Job: "job", Name: "stage", Kind: kind, Settings: text, Inputs: inputs, Code: version,
@@ -66,7 +66,7 @@ func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 	extraction := wire.ExtractSettings{ImportSettings: wire.ImportSettings{Name: "g", File: "g.csv", Columns: columns}}
 	events := map[string]string{"events": b.put(text)}
 	// Old versions run during upgrades and to reproduce models.
-	for _, earlier := range []int{orderedRules, formRules, timeRules, exportRules - 1, checkedRules, identityRules, columnRules} {
+	for _, earlier := range []int{orderedRules, formRules, timeRules, exportRules - 1, checkedRules, identityRules, columnRules, sourceRules} {
 		runVersion(stagekind.Extract, earlier, extraction, events)
 	}
 	extracted := run(stagekind.Extract, extraction, events)
@@ -123,7 +123,7 @@ func TestStages_EarlierVersionsWriteEarlierFormats(t *testing.T) {
 		t.Fatal(err)
 	}
 	for code, want := range map[int]bool{1: false, 2: true} {
-		r, err := Tasks().Run(t.Context(), b.env, wire.Assignment{Stage: wire.Stage{
+		r, err := allTasks().Run(t.Context(), b.env, wire.Assignment{Stage: wire.Stage{
 			Kind: stagekind.Import, Settings: settings, Inputs: map[string]string{"events": b.put(text)}, Code: code,
 		}})
 		if err != nil {

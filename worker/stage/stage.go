@@ -1,5 +1,5 @@
-// Package stage implements the pipeline stages that do not need a neural network: import, extract, validate, features,
-// shard, items, skill-names, compare, promote, exec (user commands), tune and cross (which aggregate trials and folds), and the
+// Package stage implements the pipeline stages that need neither a neural network nor a source: validate, features,
+// shard, items, compare, promote, exec (user commands), tune and cross (which aggregate trials and folds), and the
 // trivial noop and idle stages.
 package stage
 
@@ -19,15 +19,12 @@ func Tasks() task.Table {
 		stagekind.Compare:    runCompare,
 		stagekind.Cross:      runCross,
 		stagekind.Exec:       runExec,
-		stagekind.Extract:    runExtractStage,
 		stagekind.Features:   runFeatures,
 		stagekind.Idle:       runIdle,
-		stagekind.Import:     runImport,
 		stagekind.Noop:       runNoop,
 		stagekind.Promote:    runPromote,
 		stagekind.Shard:      runShard,
 		stagekind.Items:      runItems,
-		stagekind.SkillNames: runSkillNames,
 		stagekind.Tune:       runTune,
 		stagekind.Validate:   runValidate,
 	}

@@ -47,7 +47,7 @@ type validator struct {
 	extracted  *lake.Manifest   // its dataset
 	bounds     quality.Bounds   // the time range of the events that this run may use
 
-	moves func() (lake.Moves, error) // calls findMoves at most once
+	corrected func() (lake.Moves, error) // see loss.Counter
 
 	checking   *team.Pass[checkRequest, checkedPart]
 	resampling *team.Pass[quality.Bootstrap, []quality.Replicate]
@@ -91,13 +91,13 @@ func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *vali
 		return nil, err
 	}
 	v.bounds = quality.Bounds{From: v.s.From, To: v.s.To}
-	v.moves = sync.OnceValues(func() (lake.Moves, error) { return v.findMoves(ctx) })
+	v.corrected = sync.OnceValues(func() (lake.Moves, error) { return v.extraction.ReadCorrected(ctx, env.Blobs, env.TempDir) })
 	v.checking = &team.Pass[checkRequest, checkedPart]{
 		Env: env, Name: "checking", BytesPerEvent: loss.BytesPerEvent, Compute: v.checkPart,
 	}
 	v.resampling = &team.Pass[quality.Bootstrap, []quality.Replicate]{Env: env, Name: "measuring the drift", Compute: resamplePart}
 	v.rewriting = &team.Pass[rewriteRequest, rewrittenPart]{
-		Env: env, Name: "separating quarantined events", BytesPerEvent: writeBytesPerEvent, Compute: v.rewritePart,
+		Env: env, Name: "separating quarantined events", BytesPerEvent: team.RewriteBytesPerEvent, Compute: v.rewritePart,
 	}
 	v.counting = &team.Pass[lossRequest, loss.Count]{
 		Env: env, Name: "comparing with the answers that are served", BytesPerEvent: loss.BytesPerEvent, Compute: v.countPart,

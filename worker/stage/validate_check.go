@@ -117,6 +117,7 @@ func (v *validation) checkParts(ctx context.Context) (err error) {
 		v.compared = v.a.Stage.Inputs["accepted"]
 	}
 	in.HasBaseline = q.Input.HasBaseline
+	in.BaselineEvents = q.Input.BaselineEvents
 	if err := v.mergeChecks(in); err != nil || !v.check.HasMisjudged() {
 		return err
 	}
@@ -173,7 +174,7 @@ func (v *validation) checkInput(ctx context.Context) (in quality.Input, err erro
 	for _, d := range e.Dropped {
 		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
 	}
-	if in.AddedSkills, err = v.findAddedSkills(ctx); err != nil {
+	if err := v.compareWithValidated(ctx, &in); err != nil {
 		return in, err
 	}
 	if in.Reference, err = v.readReference(ctx); err != nil {

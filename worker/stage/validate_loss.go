@@ -23,23 +23,11 @@ func (v *validator) countPart(ctx context.Context, q *lossRequest, k int) (loss.
 }
 
 func (v *validator) lossCounter(basis wire.LossBasis) loss.Counter {
-	counter := loss.Counter{Blobs: v.env.Blobs, Erased: v.env.Forgotten, Moves: v.moves}
+	counter := loss.Counter{Blobs: v.env.Blobs, Erased: v.env.Forgotten, Corrected: v.corrected}
 	if !basis.Strict && !v.usesAllEvents() {
 		counter.Ignores = v.leavesOut
 	}
 	return counter
-}
-
-// findMoves reads all revisions, so it is called only after a student has lost an answer.
-func (v *validator) findMoves(ctx context.Context) (lake.Moves, error) {
-	if v.extraction.Moved == 0 || v.extraction.Written == "" {
-		return lake.Moves{}, nil
-	}
-	records, err := lake.ReadManifest(ctx, v.env.Blobs, v.extraction.Written)
-	if err != nil {
-		return lake.Moves{}, err
-	}
-	return findMoves(ctx, v.env, records)
 }
 
 // countLoss compares the validated dataset with the model's current dataset. It returns nil if check is nil, or if a strict

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
@@ -47,7 +48,7 @@ func (v *validator) rewritePart(ctx context.Context, q *rewriteRequest, k int) (
 func (v *validator) noEvents() *lake.Events {
 	none := lake.NewEvents()
 	none.Unplaced = v.a.Stage.CodeLevel() < featurelevel.FileOrder
-	none.UnorderedSubmissions = v.extraction.Rules < extractVersionAt(featurelevel.OrderedSubmissions)
+	none.UnorderedSubmissions = v.extraction.Rules < stagekind.VersionAt(stagekind.Extract, featurelevel.OrderedSubmissions)
 	none.Uncorrected = true // the extraction has already resolved contradictory records of an answer
 	none.Groups = v.extracted.Groups
 	return none

@@ -7,7 +7,6 @@ const (
 	timeRules     = 4  // of import and extract, at featurelevel.LocalTimes
 	exportRules   = 6  // of extract, at featurelevel.PlatformExports
 	checkedRules  = 8  // of extract, at featurelevel.CheckedExports
-	joinRules     = 9  // of extract, at featurelevel.JoinedAnswers
 	identityRules = 9  // of extract, at featurelevel.CheckedGuesses
 	columnRules   = 10 // of extract, at featurelevel.TimeColumns
 	sourceRules   = 11 // of extract, at featurelevel.UniformSources

@@ -12,6 +12,9 @@ import (
 	"cohort/worker/task"
 )
 
+// RewriteBytesPerEvent is the Pass.BytesPerEvent of reading a part and writing it again, if the events have dates and UUIDs.
+const RewriteBytesPerEvent = 250
+
 // Pass is a function of one part of a dataset. A request Q must survive an encoding as JSON, and may be Bulky. A result R must survive an
 // encoding as gob.
 type Pass[Q, R any] struct {

@@ -11,8 +11,8 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// searchedDatasets returns the datasets in which a request looks for students. They include the revisions of extractions (see
-// lake.Extraction.Written), which alone have a student whose answers have all moved to other students.
+// searchedDatasets returns the datasets in which a request looks for students. They include the stored records of extractions (see
+// lake.Extraction.Written), which alone have hidden answers, and a student whose answers have all moved or are withdrawn.
 func searchedDatasets(ctx context.Context, blobs *searchedBlobs) ([]*wire.Dataset, error) {
 	datasets := blobs.view.Datasets(nil)
 	for _, hash := range listExtractions(blobs.view) {
@@ -45,10 +45,10 @@ func listExtractions(v *state.View) (hashes []string) {
 	return slices.Compact(hashes)
 }
 
-// revisionsOf describes an extraction's revisions as a dataset. It returns nothing if the extraction's dataset has the same answers.
+// revisionsOf describes an extraction's stored records as a dataset. It returns nothing if the extraction's dataset has the same answers.
 func revisionsOf(ctx context.Context, blobs *searchedBlobs, hash string) ([]*wire.Dataset, error) {
 	x, err := lake.ReadExtraction(ctx, blobs, hash)
-	if err != nil || x.Moved == 0 || x.Written == "" {
+	if err != nil || !x.HasOmitted() {
 		return nil, err
 	}
 	m, err := lake.ReadManifest(ctx, blobs, x.Written)
@@ -58,7 +58,7 @@ func revisionsOf(ctx context.Context, blobs *searchedBlobs, hash string) ([]*wir
 	if slices.ContainsFunc(m.Parts, func(p lake.Part) bool { return blobs.view.IsErased(p.Hash) }) {
 		return nil, nil // its successor has the remaining students
 	}
-	name := "revisions"
+	name := "stored answers"
 	if d, ok := blobs.view.Dataset(nil, x.Dataset); ok {
 		name += " of " + d.Name
 	}

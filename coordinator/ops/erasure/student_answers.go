@@ -48,6 +48,9 @@ func (r *studentReader) readDataset(ctx context.Context, d *wire.Dataset, positi
 	}
 	occurrences := map[dataplane.Event]int{}
 	addAnswer := func(e dataplane.Event) error {
+		if e.State.IsMarker() { // it is not an answer, and has no outcome
+			return nil
+		}
 		r.addGroups(d.Name, m.Groups, e.Groups)
 		e = comparableEvent(e)
 		occurrences[e]++
@@ -77,6 +80,7 @@ func comparableEvent(e dataplane.Event) dataplane.Event {
 	e.Groups = ""
 	e.Rank = 0
 	e.Updated = 0
+	e.State = dataplane.Visible
 	for _, text := range []*string{&e.ID, &e.Item, &e.Skill, &e.Together} {
 		*text = strings.Clone(*text)
 	}

@@ -38,6 +38,9 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 	if run.Level >= featurelevel.DividedStages {
 		b.lastStage().Inputs["lossless"] = "validate/lossless" // spares the evaluation a second count of lost answers
 	}
+	if run.Level >= featurelevel.StoredRecords {
+		b.lastStage().Inputs[extraction] = "extract/" + extraction // tells corrected answers from lost answers
+	}
 	registerAfter := []string{evaluate}
 	if !spec.Features.Skip {
 		registerAfter = append(registerAfter, features)

@@ -1,0 +1,69 @@
+package lake
+
+import (
+	"cmp"
+	"slices"
+
+	"cohort/dataplane"
+)
+
+// MoveRule says when a newer record takes an answer from another student or item. The values are stored.
+type MoveRule string
+
+// From feature level 27, data.columns.id_unique selects the rule.
+const (
+	// MoveIfUnique gives an answer to the student who has the newest record with its ID, item and time, if IDs look unique across
+	// students. It is the rule of feature level 26.
+	MoveIfUnique MoveRule = ""
+	// MoveAccounts is like MoveIfUnique, but moves a student's answers only if all of them go to one other student.
+	MoveAccounts MoveRule = "accounts"
+	// MoveRows lets a newer record with the same ID and time replace an answer, whatever its student and item.
+	MoveRows MoveRule = "rows"
+	// MoveNothing keeps every answer with its student and item.
+	MoveNothing MoveRule = "nothing"
+)
+
+// Moves lists the answers that a newer record has given to another student or item.
+type Moves struct {
+	// From has the sorted IDs of the answers that each student has lost under MoveIfUnique.
+	From map[string][]string
+	// Keys has the sorted keys of the answers that each student has lost under another rule; see MatchKey.
+	Keys    map[string][]dataplane.AnswerKey
+	Answers int64 // number of answers in From and Keys
+	// Refused counts the answers that look moved, but stay. Under MoveAccounts, these are the answers that MoveRows would remove.
+	Refused int64
+	// Reused counts the IDs whose answers have different times, under MoveRows. All of these answers stay.
+	Reused int64
+}
+
+// Remove removes the moved answers from a student's events, in place. It keeps markers.
+func (m Moves) Remove(events []dataplane.Event) []dataplane.Event {
+	if len(events) == 0 {
+		return events
+	}
+	student := events[0].Student
+	if m.From[student] == nil && m.Keys[student] == nil {
+		return events
+	}
+	return slices.DeleteFunc(events, m.has)
+}
+
+func (m Moves) has(e dataplane.Event) bool {
+	_, hasID := slices.BinarySearch(m.From[e.Student], e.ID)
+	_, hasKey := slices.BinarySearchFunc(m.Keys[e.Student], MatchKey(&e), compareKeys)
+	return (hasID || hasKey) && !e.State.IsMarker()
+}
+
+// sort sorts the lists of all students.
+func (m Moves) sort() {
+	for _, ids := range m.From {
+		slices.Sort(ids)
+	}
+	for _, keys := range m.Keys {
+		slices.SortFunc(keys, compareKeys)
+	}
+}
+
+func compareKeys(a, b dataplane.AnswerKey) int {
+	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Item, b.Item), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Order, b.Order))
+}

@@ -1,0 +1,59 @@
+package table
+
+import (
+	"cohort/dataplane"
+	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/value"
+)
+
+// exclude notes that the job excludes the current row for a reason, and returns the reason. An empty reason excludes nothing.
+func (m *Mapper) exclude(reason string) string {
+	m.isExcluded = reason != ""
+	return reason
+}
+
+// excludeByFilter is exclude for the reason that a filter has given. With HidesFiltered, it hides the row's events instead.
+func (m *Mapper) excludeByFilter(reason string) string {
+	if reason != "" && m.HidesFiltered {
+		m.event.State = dataplane.Hidden
+		return ""
+	}
+	return m.exclude(reason)
+}
+
+// markExcluded passes the marker of the current row to r.Mark, if the job excludes the row.
+func (r *Reader) markExcluded(v *schema.Values) error {
+	if r.Mark == nil || !r.KeepsRecords || !r.isExcluded {
+		return nil
+	}
+	marker, ok := r.markerOf(v)
+	if !ok {
+		return nil
+	}
+	return r.Mark(marker)
+}
+
+// markerOf returns the marker of an excluded row. ok is false if the row is invalid, is outside the time range, or belongs to an
+// erased student.
+func (m *Mapper) markerOf(v *schema.Values) (marker dataplane.Event, ok bool) {
+	if m.checkValues(v) != nil {
+		return marker, false
+	}
+	m.mergeItemSpelling(v)
+	e := dataplane.Event{ID: value.ID(v[schema.FieldID]), Item: value.Name(v[schema.FieldItem])}
+	var fault *schema.Fault
+	if e.Updated, fault = m.parseUpdated(v[schema.FieldUpdated]); fault != nil {
+		return marker, false
+	}
+	e.Order, _ = parseOrder(v[schema.FieldOrder])
+	e.Time, fault = m.parseTime(v[schema.FieldTime]) // an answer that is not graded yet may have no time
+	if fault == nil && m.bounds.Excludes(e.Time) {
+		return marker, false
+	}
+	student := v[schema.FieldStudent]
+	if m.accounts != nil && m.accounts.isErased(student, v[schema.FieldSite]) {
+		return marker, false
+	}
+	e.Student = m.mask.Mask(student)
+	return e.Marker(dataplane.Excluded), e.Student != ""
+}

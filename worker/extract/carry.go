@@ -1,0 +1,240 @@
+package extract
+
+import (
+	"slices"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/value"
+)
+
+// carryRules selects the stored records that a reread keeps. It does not decide any answer: lake.Policy.Decide does that
+// afterwards, from these records and the source's.
+type carryRules struct {
+	hasRevisions   bool // see lake.Events.Revises
+	mayHaveExpired bool // see lake.Plan.KeepsMissing; otherwise the source's records win, whatever their revision
+	isTable        bool // the source has exactly the current form of each row
+	keepsRecords   bool // below feature level 27, only visible records are kept
+	bounds         table.Bounds
+	filters        *filterEdit
+	movedRows      map[rowKey]bool // see findMovedRows
+}
+
+// answerRecords has a student's events with one lake.MatchKey.
+type answerRecords struct{ records, markers []dataplane.Event }
+
+// carried has the stored events of an answer that remain.
+type carried struct {
+	backed  []dataplane.Event // the source still has these records
+	expired []dataplane.Event
+	markers []dataplane.Event
+}
+
+// carryStudent returns the stored events of a student that remain, and counts them. source has the student's records in the source.
+// Those that a filter excludes are hidden there.
+func (r carryRules) carryStudent(stored, source []dataplane.Event, counts *carriedOver) (kept []dataplane.Event) {
+	keys, before := groupByAnswer(stored)
+	_, now := groupByAnswer(source)
+	expiredBefore := counts.expired
+	for _, key := range keys {
+		c := r.carryAnswer(before[key], now[key])
+		r.filters.apply(c.expired)
+		c = carried{backed: r.inScope(c.backed), expired: r.inScope(c.expired), markers: r.inScope(c.markers)}
+		counts.add(c, now[key])
+		kept = append(kept, slices.Concat(c.backed, c.expired, c.markers)...)
+	}
+	if counts.expired > expiredBefore && len(source) == 0 {
+		counts.vanished++
+	}
+	return kept
+}
+
+// carryAnswer compares the stored events of an answer with the source's.
+func (r carryRules) carryAnswer(stored, source answerRecords) (c carried) {
+	c.markers = r.carryMarkers(stored.markers, source)
+	if len(stored.records) == 0 {
+		return c
+	}
+	first := stored.records[0]
+	if _, isIdentified := first.AnswerKey(); !isIdentified { // each event is an answer, so only their numbers can be compared
+		present := min(len(stored.records), len(source.records)+len(source.markers))
+		c.backed = r.hideFiltered(stored.records[:present], source.records)
+		c.expired = stored.records[present:]
+		return c
+	}
+	switch {
+	case r.isTable:
+		return r.carryRow(c, stored.records, source)
+	case len(source.records) == 0:
+		c.expired = stored.records
+	case r.hasRevisions && first.ID != "":
+		return r.carryRevision(c, stored.records, source.records)
+	default:
+		c.backed = r.hideFiltered(stored.records, source.records)
+	}
+	return c
+}
+
+// carryMarkers keeps an answer's markers, unless the source is known to have the answer's current form.
+func (r carryRules) carryMarkers(markers []dataplane.Event, source answerRecords) []dataplane.Event {
+	return slices.DeleteFunc(markers, func(marker dataplane.Event) bool {
+		if r.isTable {
+			return slices.ContainsFunc(source.records, isVisible)
+		}
+		hasAnswer := len(source.records)+len(source.markers) > 0
+		isReplaced := !r.mayHaveExpired && hasAnswer && marker.State == dataplane.Excluded
+		return isReplaced || !r.hasRevisions
+	})
+}
+
+// carryRow completes c for an answer from a table. A marker replaces the answer if its row has moved, or has changed and is excluded.
+func (r carryRules) carryRow(c carried, stored []dataplane.Event, source answerRecords) carried {
+	hasRow := len(source.records)+len(source.markers) > 0
+	c.backed = r.hideFiltered(stored, source.records)
+	switch {
+	case !hasRow && r.movedRows[rowKeyOf(&stored[0])]:
+		c.markers = []dataplane.Event{stored[0].Marker(dataplane.Moved)}
+	case !hasRow:
+		c.expired = stored
+	case len(c.backed) == 0 && !slices.ContainsFunc(source.records, isVisible):
+		c.markers = []dataplane.Event{stored[0].Marker(dataplane.Withdrawn)}
+	}
+	return c
+}
+
+// carryRevision completes c for an answer with revisions, of which the source has some records.
+func (r carryRules) carryRevision(c carried, stored, source []dataplane.Event) carried {
+	revision := stored[0].Updated
+	newest := newestRevision(source)
+	if r.mayHaveExpired && revision > newest[0].Updated {
+		c.expired = stored
+		return c
+	}
+	if revision == newest[0].Updated || revision == lake.OldestRevision {
+		c.backed = r.hideFiltered(stored, newest)
+	}
+	if r.mayHaveExpired && revision == newest[0].Updated {
+		c.expired = expiredSkills(stored, newest)
+	}
+	switch {
+	case len(c.backed)+len(c.expired) > 0:
+	case r.keepsRecords && revision < newest[0].Updated && !slices.ContainsFunc(newest, isVisible):
+		c.backed = stored // the source's marker withdraws it, as in an increment
+	case r.mayHaveExpired && hasEarliestTime(stored[0], source):
+		c.expired = []dataplane.Event{stored[0]}
+		c.expired[0].Updated = lake.OldestRevision // only the time counts
+	}
+	return c
+}
+
+// newestRevision returns the records with the highest revision.
+func newestRevision(records []dataplane.Event) (newest []dataplane.Event) {
+	for _, e := range records {
+		switch {
+		case len(newest) == 0 || e.Updated > newest[0].Updated:
+			newest = append(newest[:0], e)
+		case e.Updated == newest[0].Updated:
+			newest = append(newest, e)
+		}
+	}
+	return newest
+}
+
+// expiredSkills returns the stored events whose skills the same revision in the source lacks. If that revision has another skill, it
+// was replaced, and nothing has expired.
+func expiredSkills(stored, source []dataplane.Event) []dataplane.Event {
+	skills := skillsOf(source)
+	if !lake.HasFewerSkills(skills, skillsOf(stored)) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(stored), func(e dataplane.Event) bool { return slices.Contains(skills, skillOf(e)) })
+}
+
+// hasEarliestTime reports whether a stored answer has its time from a record that the reread does not store.
+func hasEarliestTime(stored dataplane.Event, source []dataplane.Event) bool {
+	isAsEarly := func(e dataplane.Event) bool { return isVisible(e) && e.Time <= stored.Time }
+	return slices.ContainsFunc(source, isVisible) && !slices.ContainsFunc(source, isAsEarly)
+}
+
+// hideFiltered returns the stored records that the source has unchanged, but that a filter now excludes. It hides them.
+func (r carryRules) hideFiltered(stored, source []dataplane.Event) (hidden []dataplane.Event) {
+	if !r.keepsRecords || !slices.ContainsFunc(source, isHidden) {
+		return nil
+	}
+	unmatched := slices.Clone(source)
+	for n, e := range stored {
+		k := slices.IndexFunc(unmatched, func(s dataplane.Event) bool { return isHidden(s) && skillOf(s) == skillOf(e) && s.Correct == e.Correct })
+		if k < 0 {
+			continue
+		}
+		e.Updated = unmatched[k].Updated
+		e.State = r.filters.hideExcluded(stored, n)
+		hidden = append(hidden, e)
+		unmatched = slices.Delete(unmatched, k, k+1)
+	}
+	return hidden
+}
+
+// inScope removes the events that are outside the time range, in place. Below feature level 27, it also removes invisible events.
+func (r carryRules) inScope(events []dataplane.Event) []dataplane.Event {
+	return slices.DeleteFunc(events, func(e dataplane.Event) bool {
+		if e.State.IsMarker() {
+			return !r.keepsRecords
+		}
+		return r.bounds.Excludes(e.Time) || (!r.keepsRecords && !isVisible(e))
+	})
+}
+
+// add counts what remains of an answer.
+func (counts *carriedOver) add(c carried, source answerRecords) {
+	markers := lake.FindMarkers(slices.Concat(c.markers, source.markers))
+	isShown := func(e dataplane.Event) bool { return isVisible(e) && !markers.Withdraws(&e) }
+	shown := int64(0)
+	for _, e := range c.expired {
+		_, isIdentified := e.AnswerKey()
+		if isShown(e) && (shown == 0 || !isIdentified) {
+			shown++
+		}
+	}
+	counts.expired += shown
+	hasHidden := slices.ContainsFunc(c.backed, isHidden) || slices.ContainsFunc(c.expired, isHidden)
+	counts.hasOmitted = counts.hasOmitted || hasHidden || len(c.markers) > 0
+	if len(source.records) > 0 && shown == 0 { // a reproduction would read these records without the stored events
+		sourceMarkers := lake.FindMarkers(source.markers)
+		revives := slices.ContainsFunc(newestRevision(source.records), func(e dataplane.Event) bool {
+			return isVisible(e) && !sourceMarkers.Withdraws(&e) && (markers.Withdraws(&e) || len(c.expired) > 0)
+		})
+		counts.hasExpiredOmitted = counts.hasExpiredOmitted || revives
+	}
+}
+
+// groupByAnswer groups a student's events. keys has the order in which the answers occur.
+func groupByAnswer(events []dataplane.Event) (keys []dataplane.AnswerKey, answers map[dataplane.AnswerKey]answerRecords) {
+	answers = make(map[dataplane.AnswerKey]answerRecords, len(events))
+	for _, e := range events {
+		key := lake.MatchKey(&e)
+		a, isKnown := answers[key]
+		if !isKnown {
+			keys = append(keys, key)
+		}
+		if e.State.IsMarker() {
+			a.markers = append(a.markers, e)
+		} else {
+			a.records = append(a.records, e)
+		}
+		answers[key] = a
+	}
+	return keys, answers
+}
+
+func isVisible(e dataplane.Event) bool { return e.State == dataplane.Visible }
+func isHidden(e dataplane.Event) bool  { return e.State.IsHidden() }
+func skillOf(e dataplane.Event) string { return value.WithoutDecimals(e.Skill) }
+
+func skillsOf(events []dataplane.Event) (skills []string) {
+	for _, e := range events {
+		skills = append(skills, skillOf(e))
+	}
+	return skills
+}

@@ -1,0 +1,128 @@
+package extract
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/settings"
+)
+
+// A stored record has the student, the item and the skill, so a filter on these columns can be applied to it at any time. A filter
+// on another column can be applied only while the source has the row. A hidden record therefore remembers which of those filters it
+// has passed, and returns once they imply the job's filters.
+
+const lateFilterNote = "(only filters on the student, item and skill apply to the expired answers)"
+
+// filterSets is lake.Extraction.PassedFilters.
+type filterSets = [][]settings.Filter
+
+// filterEdit applies the job's filters to the stored records of an extraction that may have had other filters.
+type filterEdit struct {
+	isUnchanged bool
+	isDecidable bool // the visible records are known to pass the filters on other columns
+	old         []settings.Filter
+	current     []settings.Filter
+	passed      filterSets
+	selects     func(answer []dataplane.Event, k int) bool // see table.Mapper.SelectsStored
+}
+
+func newFilterEdit(c *config, base *lake.Extraction, selects func([]dataplane.Event, int) bool) *filterEdit {
+	digest, old := base.FilterDigest, base.Filters
+	if !base.KeepsRecords() {
+		digest, old = c.describeFilters(c.start.filters)
+	}
+	return &filterEdit{
+		isUnchanged: c.keepsRecords && digest == c.format.FilterDigest, isDecidable: filtersImply(old, c.format.Filters),
+		old: old, current: c.format.Filters, passed: slices.Clone(base.PassedFilters), selects: selects,
+	}
+}
+
+// describeFilters returns the values of lake.Extraction.FilterDigest and Filters. A filter's values may identify a student.
+func (in input) describeFilters(filters []settings.Filter) (digest string, unstored []settings.Filter) {
+	if len(filters) == 0 {
+		return "", nil
+	}
+	maskAll := func(values []string) (masked []string) {
+		for _, text := range values {
+			masked = append(masked, in.digests.Mask("filter value "+text))
+		}
+		return masked
+	}
+	for _, f := range unstoredFilters(filters, in.s.Columns) {
+		unstored = append(unstored, settings.Filter{Column: f.Column, Keep: maskAll(f.Keep), Drop: maskAll(f.Drop)})
+	}
+	text, _ := json.Marshal(filters) // the settings of a stage are valid JSON
+	return in.digests.Mask(string(text)), unstored
+}
+
+// apply sets the states of an answer's stored records, which the source no longer has.
+func (f *filterEdit) apply(answer []dataplane.Event) {
+	if f.isUnchanged {
+		return
+	}
+	for k := range answer {
+		e := &answer[k]
+		switch {
+		case !f.selects(answer, k):
+			e.State = f.hide(e.State, f.old)
+		case e.State.IsHidden() && filtersImply(f.passed[e.State-dataplane.Hidden], f.current):
+			e.State = dataplane.Visible
+		}
+	}
+}
+
+// hideExcluded returns the state of a stored record whose row in the source a filter excludes.
+func (f *filterEdit) hideExcluded(answer []dataplane.Event, k int) dataplane.RecordState {
+	state := answer[k].State
+	passed := f.old
+	if state.IsHidden() {
+		passed = f.passed[state-dataplane.Hidden]
+	}
+	hasChanged := len(f.current) > 0 && filtersImply(passed, f.current) && f.selects(answer, k)
+	if hasChanged { // the row no longer passes what it has passed before
+		return f.hide(dataplane.Visible, nil)
+	}
+	return f.hide(state, passed)
+}
+
+// hide returns the state of a hidden record that has passed some filters. A record that is already hidden keeps its state.
+func (f *filterEdit) hide(state dataplane.RecordState, passed []settings.Filter) dataplane.RecordState {
+	if state.IsHidden() {
+		return state
+	}
+	k := slices.IndexFunc(f.passed, func(set []settings.Filter) bool { return reflect.DeepEqual(set, passed) })
+	if k < 0 {
+		k = len(f.passed)
+		f.passed = append(f.passed, passed)
+	}
+	return dataplane.Hidden + dataplane.RecordState(k)
+}
+
+// unstoredFilters returns the filters whose columns a stored record does not have.
+func unstoredFilters(filters []settings.Filter, c settings.Columns) []settings.Filter {
+	storedColumns := []string{c.Student, c.Item, c.Skill}
+	return slices.DeleteFunc(slices.Clone(filters), func(f settings.Filter) bool { return slices.Contains(storedColumns, f.Column) })
+}
+
+// filtersImply reports whether every row that passes some filters also passes the wanted filters.
+func filtersImply(passed, wanted []settings.Filter) bool {
+	for _, f := range wanted {
+		if !slices.ContainsFunc(passed, func(p settings.Filter) bool { return filterImplies(p, f) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// filterImplies reports whether every row that passes filter a also passes filter b.
+func filterImplies(a, b settings.Filter) bool {
+	isComparable := a.Column == b.Column && (len(a.Keep) > 0) == (len(b.Keep) > 0)
+	return isComparable && isSubset(a.Keep, b.Keep) && isSubset(b.Drop, a.Drop)
+}
+
+func isSubset(part, all []string) bool {
+	return !slices.ContainsFunc(part, func(s string) bool { return !slices.Contains(all, s) })
+}

@@ -1,0 +1,100 @@
+package extract
+
+import (
+	"fmt"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/quality"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/schema"
+)
+
+const (
+	replacedReason  = "a newer record of the answer replaces it"
+	withdrawnReason = "withdrawn by a newer record that the job excludes"
+	hiddenReason    = "stored, but hidden by data.filter"
+
+	keepSkillsAdvice = "If the source has one row per skill, remove data.columns.updated to keep all skills, or name a column " +
+		"that is equal in all rows of an answer"
+	declareAdvice = "Set data.columns.id_unique to true if the ID is a row's primary key, or to false if teams or quizzes share an ID"
+)
+
+// revisionFindings is what the newer records have done to a run's answers.
+type revisionFindings struct {
+	lake.RevisionCounts
+	rule       lake.MoveRule
+	moves      lake.Moves
+	newlyMoved int64 // answers that had not moved in the extraction that an increment continues
+	omitted    lake.Omitted
+	vacated    int64 // see lake.Revised
+	events     int64 // that the run has read
+}
+
+// changed returns the number of answers that have other skills, another outcome, another item or another student.
+func (f revisionFindings) changed() int64 { return f.Changed + f.newlyMoved }
+
+// replacedEvents describes the events that newer records have replaced.
+func (f revisionFindings) replacedEvents() []wire.LeftOut {
+	if f.Replaced == 0 {
+		return nil
+	}
+	return []wire.LeftOut{{Count: f.Replaced, What: leftEvent, Reason: replacedReason}}
+}
+
+// omittedAnswers describes the stored answers that a dataset lacks.
+func omittedAnswers(o lake.Omitted) (all []wire.LeftOut) {
+	if o.Withdrawn > 0 {
+		all = append(all, wire.LeftOut{Count: o.Withdrawn, What: leftAnswer, Reason: withdrawnReason})
+	}
+	if o.Hidden > 0 {
+		all = append(all, wire.LeftOut{Count: o.Hidden, What: leftAnswer, Reason: hiddenReason})
+	}
+	return all
+}
+
+func (f revisionFindings) warnings(c settings.Columns) (all []string) {
+	if quality.IsMany(f.Immediate, f.events) && 2*f.Immediate > f.Retagged {
+		all = append(all, fmt.Sprintf("in %d answers, a record replaced the skills of the student's record just before it. %s",
+			f.Immediate, keepSkillsAdvice))
+	}
+	if quality.IsMany(f.Retried, f.events) {
+		all = append(all, fmt.Sprintf("in %d answers, a newer record has both a later time and another outcome, as a second try has. It replaces "+
+			"the first try. To keep every try, set data.columns.id to '%s'. That edit cannot keep stored answers that the source no longer has",
+			f.Retried, c.ID+schema.JoinOperator+c.Time))
+	}
+	if f.rule == lake.MoveIfUnique {
+		return append(all, f.warnOfGuessedMoves()...)
+	}
+	return append(all, warnOfMoves(f.rule, f.moves)...)
+}
+
+// warnOfMoves returns the warnings about answers that share an ID.
+func warnOfMoves(rule lake.MoveRule, moves lake.Moves) (all []string) {
+	if rule == lake.MoveAccounts && moves.Answers > 0 {
+		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because newer records give all their %d answers to another student, "+
+			"as after a merge of accounts. %s; false returns these answers", len(moves.Keys), moves.Answers, declareAdvice))
+	}
+	if moves.Refused > 0 {
+		all = append(all, fmt.Sprintf("%d answers have a newer record with the same ID and time, but another student or item. The dataset keeps "+
+			"both. %s; true removes the older answers", moves.Refused, declareAdvice))
+	}
+	if moves.Reused > 0 {
+		all = append(all, fmt.Sprintf("data.columns.id_unique is true, but %d IDs belong to several answers with different times. The dataset "+
+			"keeps all of them. This is expected if the source has started its IDs again", moves.Reused))
+	}
+	return all
+}
+
+// warnOfGuessedMoves is warnOfMoves below feature level 27.
+func (f revisionFindings) warnOfGuessedMoves() (all []string) {
+	if f.vacated > 0 {
+		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because newer records give all their answers to other students",
+			f.vacated))
+	}
+	if f.moves.Refused > 0 {
+		all = append(all, fmt.Sprintf("%d answers have a newer record with another student, but the same ID, item and time. Both "+
+			"students keep these answers, because data.columns.id is not unique across students", f.moves.Refused))
+	}
+	return all
+}

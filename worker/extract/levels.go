@@ -1,0 +1,63 @@
+package extract
+
+import (
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// levels says which features a task has. Each field is named after its constant in package featurelevel.
+type levels struct {
+	// These fields follow the cluster's feature level.
+	safeguards, studentProgress, studentSites, keptAnswers bool
+	changingTables, lateFilters, mappedDetails             bool
+	revisions, recordedGaps, uniformSources                bool
+	storedRecords, matchedAttempts                         bool
+	// These fields follow the version of the stage, which a comparison of reading rules lowers.
+	fileOrder, checkedExports, checkedGuesses, joinedAnswers, stageRevisions bool
+
+	newestRules int // see lake.Extraction.Rules
+}
+
+func levelsOf(a wire.Assignment) levels {
+	code := a.Stage.CodeLevel()
+	return levels{
+		safeguards:      a.Level >= featurelevel.Safeguards,
+		studentProgress: a.Level >= featurelevel.StudentProgress,
+		studentSites:    a.Level >= featurelevel.StudentSites,
+		keptAnswers:     a.Level >= featurelevel.KeptAnswers,
+		changingTables:  a.Level >= featurelevel.ChangingTables,
+		lateFilters:     a.Level >= featurelevel.LateFilters,
+		mappedDetails:   a.Level >= featurelevel.MappedDetails,
+		revisions:       a.Level >= featurelevel.Revisions,
+		recordedGaps:    a.Level >= featurelevel.RecordedGaps,
+		uniformSources:  a.Level >= featurelevel.UniformSources,
+		storedRecords:   a.Level >= featurelevel.StoredRecords,
+		matchedAttempts: a.Level >= featurelevel.MatchedAttempts,
+		fileOrder:       code >= featurelevel.FileOrder,
+		checkedExports:  code >= featurelevel.CheckedExports,
+		checkedGuesses:  code >= featurelevel.CheckedGuesses,
+		joinedAnswers:   code >= featurelevel.JoinedAnswers,
+		stageRevisions:  code >= featurelevel.Revisions,
+		newestRules:     newestRules(code),
+	}
+}
+
+// newestRules returns the first version of the extract stage that converts rows as the stage does at a feature level. An
+// extraction stores this number. It is 0 below featurelevel.FileOrder.
+func newestRules(level int) int {
+	changes := []int{
+		featurelevel.UniformSources,
+		featurelevel.TimeColumns, featurelevel.CheckedGuesses, featurelevel.CheckedExports, featurelevel.PlatformExports,
+		featurelevel.LocalTimes, featurelevel.DataForms, featurelevel.FileOrder,
+	}
+	for _, change := range changes {
+		if level >= change {
+			return extractVersionAt(change)
+		}
+	}
+	return 0
+}
+
+// extractVersionAt returns the version of the extract stage at a feature level.
+func extractVersionAt(level int) int { return stagekind.VersionAt(stagekind.Extract, level) }

@@ -1,0 +1,157 @@
+package extract
+
+import (
+	"maps"
+	"slices"
+)
+
+// model is the reference for the manual's rules on stored answers. It keeps every row that a pipeline has read, and derives the
+// answers from all of them at once.
+type model struct {
+	idUnique *bool
+	excludes func(row) bool // the job's filter
+
+	stored   map[row]bool
+	excluded map[row]bool // rows that the job has excluded when it read them
+}
+
+type answerID struct{ student, id, item string }
+
+// modelAnswer has the rows of one answer.
+type modelAnswer struct {
+	answerID
+	newest         []row // the stored rows with the highest revision; empty if the answer is withdrawn
+	time, revision int64
+}
+
+func newModel() *model {
+	return &model{excludes: func(row) bool { return false }, stored: map[row]bool{}, excluded: map[row]bool{}}
+}
+
+func (m *model) read(rows []row) {
+	for _, r := range rows {
+		if r.grade == halfCredit || m.excludes(r) {
+			m.excluded[r] = true
+		} else {
+			m.stored[r] = true
+		}
+	}
+}
+
+// answers returns every answer of which a row was read. The newest row decides, and the earliest stored row gives the time.
+func (m *model) answers() []*modelAnswer {
+	all := map[answerID]*modelAnswer{}
+	hasStored := map[answerID]bool{}
+	for r := range m.stored {
+		key := answerID{r.student, r.id, r.item}
+		hasStored[key] = true
+		a := all[key]
+		if a == nil {
+			a = &modelAnswer{answerID: key, time: r.time}
+			all[key] = a
+		}
+		a.time = min(a.time, r.time)
+		if r.revision > a.revision {
+			a.newest = nil
+			a.revision = r.revision
+		}
+		if r.revision == a.revision {
+			a.newest = append(a.newest, r)
+		}
+	}
+	for r := range m.excluded {
+		key := answerID{r.student, r.id, r.item}
+		a := all[key]
+		if a == nil {
+			a = &modelAnswer{answerID: key, time: r.time}
+			all[key] = a
+		}
+		if !hasStored[key] {
+			a.time = min(a.time, r.time)
+		}
+		if r.revision > a.revision {
+			a.newest = nil
+			a.revision = r.revision
+		}
+	}
+	return slices.Collect(maps.Values(all))
+}
+
+// moves returns the answer that has taken the place of each moved answer.
+func (m *model) moves(all []*modelAnswer) map[*modelAnswer]*modelAnswer {
+	successors := map[*modelAnswer]*modelAnswer{}
+	for _, a := range all {
+		newest := a
+		for _, other := range all {
+			if other.id == a.id && other.time == a.time && other.revision > newest.revision {
+				newest = other
+			}
+		}
+		if newest != a && len(a.newest) > 0 {
+			successors[a] = newest
+		}
+	}
+	switch {
+	case m.idUnique != nil && *m.idUnique:
+		return successors
+	case m.idUnique != nil || !idsLookUnique(all):
+		return nil
+	}
+	merges := maps.Clone(successors)
+	maps.DeleteFunc(merges, func(a, successor *modelAnswer) bool {
+		staysBehind := func(own *modelAnswer) bool {
+			isAnswer := own.student == a.student && len(own.newest) > 0
+			return isAnswer && (successors[own] == nil || successors[own].student != successor.student)
+		}
+		return successor.student == a.student || slices.ContainsFunc(all, staysBehind)
+	})
+	return merges
+}
+
+// idsLookUnique reports whether students share an ID only for the same item and time, and two students have an ID of their own.
+func idsLookUnique(all []*modelAnswer) bool {
+	soleOwners := map[string]bool{}
+	for _, a := range all {
+		isShared, differs := false, false
+		for _, other := range all {
+			if other.id == a.id {
+				isShared = isShared || other.student != a.student
+				differs = differs || other.item != a.item || other.time != a.time
+			}
+		}
+		if isShared && differs {
+			return false
+		}
+		if !isShared {
+			soleOwners[a.student] = true
+		}
+	}
+	return len(soleOwners) >= 2
+}
+
+// erase removes a student's rows. The answers that had moved to the student stay withdrawn.
+func (m *model) erase(student string) {
+	for a, successor := range m.moves(m.answers()) {
+		if successor.student == student {
+			m.excluded[row{student: a.student, id: a.id, item: a.item, time: a.time, revision: successor.revision}] = true
+		}
+	}
+	isErased := func(r row, _ bool) bool { return r.student == student }
+	maps.DeleteFunc(m.stored, isErased)
+	maps.DeleteFunc(m.excluded, isErased)
+}
+
+// events describes the events of the dataset, in sorted order.
+func (m *model) events() (events []string) {
+	all := m.answers()
+	moves := m.moves(all)
+	for _, a := range all {
+		for _, r := range a.newest {
+			if moves[a] == nil && !m.excludes(r) {
+				events = append(events, describeEvent(r.student, r.item, r.skill, r.grade == "1", a.time))
+			}
+		}
+	}
+	slices.Sort(events)
+	return events
+}
