@@ -143,7 +143,7 @@ func TestCounter_ReportsAMissingPart(t *testing.T) {
 
 func TestAccumulator_IgnoresMovedAnswers(t *testing.T) {
 	moves := func() (lake.Moves, error) { return lake.Moves{From: map[string][]string{"a": {"moved"}}}, nil }
-	a := loss.Counter{Moves: moves}.NewAccumulator("mask")
+	a := loss.Counter{Corrected: moves}.NewAccumulator("mask")
 	before := []dataplane.Event{{Student: "a", ID: "moved", Time: 1}, {Student: "a", ID: "lost", Time: 2}}
 	if err := a.AddStudent(t.Context(), before, nil); err != nil {
 		t.Fatal(err)
