@@ -106,7 +106,7 @@ func (s *pgSession) summarizeAll(ctx context.Context) (plan pgFullPlan, err erro
 	if err != nil {
 		return plan, err
 	}
-	row, err := s.queryRow(ctx, fmt.Sprintf("SELECT count(*), coalesce(sum(%s), 0) FROM %s", hash, t.from))
+	row, err := s.queryTotals(ctx, fmt.Sprintf("SELECT count(*), coalesce(sum(%s), 0) FROM %s", hash, t.from))
 	if err != nil {
 		return plan, err
 	}

@@ -163,6 +163,10 @@ func TestInteropPostgres_ReadsFromRealServer(t *testing.T) {
 		"GrantsOnColumns":              grantsOnColumns,
 		"RowSecurity":                  rowSecurity,
 		"ReloadedTables":               reloadedTables,
+		"UnreadTables":                 unreadTables,
+		"ReloadedPartitions":           reloadedPartitions,
+		"TablesBehindFunctions":        tablesBehindFunctions,
+		"ReplacedTables":               replacedTables,
 		"NamesAndExpressions":          namesAndExpressions,
 		"ThroughAPooler":               throughAPooler(s),
 	} {

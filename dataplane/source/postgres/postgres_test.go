@@ -153,7 +153,8 @@ func (r pgReply) sendRows(b *pgproto3.Backend) {
 func threeRows() pgScript {
 	return pgScript{
 		{"pg_current_snapshot", pgReply{rows: [][]any{{"740:750:741", "747", "f"}}}},
-		{"pg_locks", pgReply{rows: [][]any{{"public.attempts", "t", "f"}}}},
+		{"AccessExclusiveLock", pgReply{rows: [][]any{{"f"}}}},
+		{"pg_locks", pgReply{rows: [][]any{{"16384", "public.attempts", "f", "t", "f", "f"}}}},
 		{"SELECT FROM", pgReply{}},
 		{"to_regclass", pgReply{rows: [][]any{{"16384", "16390", "public.attempts", "r"}}}},
 		{"quote_ident", pgReply{rows: [][]any{{"attempts", "public.attempts"}}}},
@@ -396,7 +397,7 @@ func TestPostgres_ErrorsNameTheirRemedy(t *testing.T) {
 }
 
 func TestPostgres_NeverReadsInStaleSnapshot(t *testing.T) {
-	stale := threeRows().with("pg_locks", pgReply{rows: [][]any{{"public.attempts", "f", "t"}}})
+	stale := threeRows().with("pg_locks", pgReply{rows: [][]any{{"16384", "public.attempts", "f", "f", "f", "t"}}})
 	_, _, err := openPretended(t, "15.1", stale).Plan(t.Context(), nil)
 	pretendedFault(t, err, false, "truncated or rewritten each time")
 }

@@ -47,7 +47,7 @@ func (s *pgSession) changedError(file, text string) error {
 
 // summary computes the totals of the table in one scan, and checks them against the previous plan.
 func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*pgSummary, error) {
-	row, err := s.queryRow(ctx, s.summarySQL(t, before))
+	row, err := s.queryTotals(ctx, s.summarySQL(t, before))
 	if err != nil {
 		return nil, err
 	}
