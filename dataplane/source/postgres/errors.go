@@ -95,8 +95,13 @@ func (p *Source) queryError(ctx context.Context, err error) error {
 	if text := pgTransientErrors()[server.Code]; text != "" {
 		return fmt.Errorf("%s: %s (SQLSTATE %s)%s", p.urlName(), text, server.Code, p.standbyAdvice(server.Code))
 	}
-	return p.statementError(server)
+	return statementFailure{p.statementError(server)}
 }
+
+// statementFailure wraps the error for a statement that the server has refused or could not complete.
+type statementFailure struct{ error }
+
+func (e statementFailure) Unwrap() error { return e.error }
 
 // standbyAdvice returns advice to append to an error that a conflict with recovery may have caused, or "". code is the SQLSTATE.
 // It is empty for a lost connection, because a standby that ends a session cannot always say why.

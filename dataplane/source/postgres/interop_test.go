@@ -162,6 +162,8 @@ func TestInteropPostgres_ReadsFromRealServer(t *testing.T) {
 		"SamplesCompactDates":          samplesCompactDates,
 		"GrantsOnColumns":              grantsOnColumns,
 		"RowSecurity":                  rowSecurity,
+		"RowSecurityRemedy":            rowSecurityRemedy,
+		"FailingPolicies":              failingPolicies,
 		"ReloadedTables":               reloadedTables,
 		"UnreadTables":                 unreadTables,
 		"ReloadedPartitions":           reloadedPartitions,

@@ -104,10 +104,10 @@ func (p *Source) Close() error {
 func (p *Source) Plan(ctx context.Context, last json.RawMessage) (plan json.RawMessage, more bool, err error) {
 	if p.ReadsAll() {
 		plan, more, err = p.planAll(ctx, last)
-		return plan, more, p.describeDenied(ctx, err, p.spec.Key)
+		return plan, more, p.describeFailure(ctx, err, p.spec.Key)
 	}
 	plan, more, err = p.planNew(ctx, last)
-	return plan, more, p.describeDenied(ctx, err, p.spec.Key, pgXmin)
+	return plan, more, p.describeFailure(ctx, err, p.spec.Key, pgXmin)
 }
 
 // planNew returns a plan for the rows that last does not cover. It scans the table once to count rows and transactions.
