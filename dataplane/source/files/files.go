@@ -144,7 +144,9 @@ func (l *Source) rules() schema.Rules {
 func newObjects(all []object, removed []string, known dirs) (fresh []object, err error) {
 	for _, name := range removed {
 		if _, old := known.get(name); old {
-			return nil, &dataplane.InputError{File: name, Text: "was extracted before, and a later write has removed it; to read the whole source again, set fresh: true"}
+			const text = "was extracted before, and a later write has removed it. To read the whole source again, run the job once " +
+				"with --set fresh=true, which discards the stored answers that the source no longer has"
+			return nil, &dataplane.InputError{File: name, Text: text}
 		}
 	}
 	for _, o := range all {

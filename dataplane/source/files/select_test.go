@@ -193,7 +193,7 @@ func TestPlan_FollowsCommitsAcrossIncrements(t *testing.T) {
 	}
 	putAll(t, dir, map[string]string{"_committed_2": `{"added":["part-1-tid-2-x.csv"],"removed":["part-1-tid-1-x.csv"]}`, "part-1-tid-2-x.csv": logOf("b")})
 	_, _, err := openLake(t, dir, "").Plan(t.Context(), plan)
-	logtest.MustFail(t, err, "part-1-tid-1-x.csv", "fresh: true")
+	logtest.MustFail(t, err, "part-1-tid-1-x.csv", "fresh=true, which discards the stored answers")
 
 	putAll(t, dir, map[string]string{"_committed_2": `{"added":[`})
 	_, _, err = openLake(t, dir, "").Plan(t.Context(), nil)

@@ -23,8 +23,10 @@ func (k *Source) WarnOfPause(ctx context.Context, pause time.Duration) (warnings
 			continue
 		}
 		warnings = append(warnings, fmt.Sprintf("Kafka topic %s is compacted and keeps tombstones for %s (delete.retention.ms), but it was last read %s "+
-			"before this run. Answers that were deleted in between may still be in the dataset. To remove them, run the job once with fresh: true. "+
-			"To avoid this, run the job more often, or raise delete.retention.ms",
+			"before this run. Answers that were deleted in between may still be in the dataset. "+
+			"To remove them, run the job once with --set fresh=true, which discards all stored answers that the source no longer has, "+
+			"including expired answers. "+
+			"To avoid this warning, run the job more often, or raise delete.retention.ms",
 			topic, formatPeriod(time.Duration(retention)*time.Millisecond), formatPeriod(pause.Round(time.Second))))
 	}
 	return warnings

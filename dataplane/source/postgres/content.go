@@ -29,6 +29,10 @@ func (s *pgSession) checkContent(t *pgTarget, sum *pgSummary, before *pgPlan) er
 	if before == nil || before.Content == "" || sum.oldContent == "" || sum.oldContent == before.Content {
 		return nil
 	}
-	return s.changedError(t.name, "the values of previously extracted rows have changed, probably in a joined table. "+
-		"To read all rows again, run the job once with fresh: true; if values are meant to change, "+pgFullHint)
+	const text = "the values of previously extracted rows have changed, probably in a joined table"
+	if s.p.RowsMayChange { // the worker rereads the rows by itself, as soon as a standby has caught up
+		return s.changedError(t.name, text)
+	}
+	return s.changedError(t.name, text+". To read all rows again, run the job once with --set fresh=true, which discards the stored "+
+		"answers that the source no longer has; if values are meant to change, "+pgFullHint)
 }
