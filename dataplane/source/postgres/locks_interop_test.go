@@ -82,6 +82,12 @@ GRANT SELECT (xmin, id, student, item, skill, correct, at, ms) ON attempts TO by
 	}
 	servers.Execute(t, c, "REVOKE SELECT ON pg_locks FROM PUBLIC")
 	newPuller(t, byColumn, settings.Postgres{Table: "attempts"}).pull(10)
+	t.Run("table without access to pg_locks", func(t *testing.T) {
+		reader := createUser(t, url, "by_table")
+		servers.Execute(t, c, "GRANT SELECT ON attempts TO by_table; TRUNCATE attempts")
+		p := newPuller(t, reader, settings.Postgres{Table: "attempts"})
+		expectEvents(t, p, planDuringReloads(t, url, p, fill), 10)
+	})
 	t.Run("query without access to pg_locks", func(t *testing.T) {
 		p := newPuller(t, byColumn, settings.Postgres{Query: "SELECT xmin, id, student, item, skill, correct, at, ms FROM attempts"})
 		expectEvents(t, p, planDuringReloads(t, url, p, "TRUNCATE recent; "+fill), 10)

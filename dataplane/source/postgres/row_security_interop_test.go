@@ -100,6 +100,9 @@ CREATE FUNCTION export() RETURNS SETOF attempts SECURITY DEFINER LANGUAGE sql AS
 			if !strings.Contains(warning, test.advice) {
 				t.Errorf("warning = %q, want the advice %q", warning, test.advice)
 			}
+			if strings.Contains(warning, "policy for all rows") {
+				t.Errorf("warning = %q, want no advice to add a policy", warning)
+			}
 			servers.Execute(t, c, "ALTER ROLE "+test.role+" BYPASSRLS")
 			p.pull(6)
 			expectRowSecurity(t, p, false)
