@@ -201,11 +201,12 @@ CREATE FUNCTION export() RETURNS SETOF named LANGUAGE plpgsql AS 'BEGIN RETURN Q
 }
 
 // replacedTables swaps a partition that the user cannot lock, between the snapshot and the planning. The planner evaluates the
-// function pause before it expands the partitions, so an advisory lock can stop each transaction there.
+// function pause before it expands the partitions, so an advisory lock can stop each transaction there. The new partition
+// already has its index, so the swap creates no storage.
 func replacedTables(t *testing.T, url string) {
 	reader := createUser(t, url, "swap_reader")
 	c := servers.ConnectPostgres(t, url)
-	servers.Execute(t, c, prunedTables+`; GRANT SELECT ON attempts TO swap_reader;
+	servers.Execute(t, c, prunedTables+`; GRANT SELECT ON attempts TO swap_reader; ALTER TABLE staged ADD PRIMARY KEY (id);
 CREATE FUNCTION pause() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN 1; END'`)
 	servers.LoadAttempts(t, c, "recent", 1, 6)
 	p := newPuller(t, reader, settings.Postgres{Query: "SELECT xmin, * FROM attempts WHERE id >= pause()"})
