@@ -162,7 +162,13 @@ func TestInteropPostgres_ReadsFromRealServer(t *testing.T) {
 		"SamplesCompactDates":          samplesCompactDates,
 		"GrantsOnColumns":              grantsOnColumns,
 		"RowSecurity":                  rowSecurity,
+		"RowSecurityRemedy":            rowSecurityRemedy,
+		"FailingPolicies":              failingPolicies,
 		"ReloadedTables":               reloadedTables,
+		"UnreadTables":                 unreadTables,
+		"ReloadedPartitions":           reloadedPartitions,
+		"TablesBehindFunctions":        tablesBehindFunctions,
+		"ReplacedTables":               replacedTables,
 		"NamesAndExpressions":          namesAndExpressions,
 		"ThroughAPooler":               throughAPooler(s),
 	} {
