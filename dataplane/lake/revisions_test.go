@@ -12,7 +12,8 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// parseRecords parses records of the form "STUDENT ID ITEM SKILL TIME UPDATED", which commas separate.
+// parseRecords parses records of the form "STUDENT ID ITEM SKILL TIME UPDATED", which commas separate. A skill that is
+// the name of a state also sets the record's state.
 func parseRecords(t *testing.T, text string) *lake.Events {
 	t.Helper()
 	events := lake.NewEvents()
@@ -20,6 +21,10 @@ func parseRecords(t *testing.T, text string) *lake.Events {
 		var e dataplane.Event
 		if _, err := fmt.Sscan(line, &e.Student, &e.ID, &e.Item, &e.Skill, &e.Time, &e.Updated); err != nil {
 			t.Fatal(err)
+		}
+		e.State = map[string]dataplane.RecordState{"excluded": dataplane.Excluded, "moved": dataplane.Moved, "hidden": dataplane.Hidden}[e.Skill]
+		if e.State.IsMarker() {
+			e = e.Marker(e.State)
 		}
 		if err := events.Add(e); err != nil {
 			t.Fatal(err)
@@ -42,6 +47,9 @@ func expectRecords(t *testing.T, b lake.Blobs, id, want string) {
 	t.Helper()
 	var got []string
 	err := lake.ReadEvents(t.Context(), b, id, func(e dataplane.Event) error {
+		if e.State.IsMarker() {
+			e.Skill += map[dataplane.RecordState]string{dataplane.Excluded: "excluded", dataplane.Moved: "moved"}[e.State]
+		}
 		got = append(got, fmt.Sprintf("%s %s %s %s %d %d", e.Student, e.ID, e.Item, e.Skill, e.Time, e.Updated))
 		return nil
 	})

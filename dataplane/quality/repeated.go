@@ -127,13 +127,14 @@ func (c rewrites) finding(gate, change string, changed int64, tolerance float64)
 }
 
 // withdrawalFinding treats withdrawn answers like regraded answers. withdrawn is Input.Withdrawn, which may include answers
-// that were never accepted, so only as many count as are missing.
-func (c rewrites) withdrawalFinding(withdrawn, baselineEvents int64) finding {
-	accepted := c.missing + c.found
-	if withdrawn <= 0 || c.missing == 0 {
+// that were never accepted, so only as many count as are missing. The oldest answers count too, whatever the window.
+func (r *repeatedAnswers) withdrawalFinding(withdrawn, baselineEvents int64) finding {
+	missing := int64(len(r.missingTimes))
+	if withdrawn <= 0 || missing == 0 {
 		return finding{}
 	}
-	fraction := min(ratioOf(withdrawn, baselineEvents), ratioOf(c.missing, accepted))
+	accepted := missing + r.found
+	fraction := min(ratioOf(withdrawn, baselineEvents), ratioOf(missing, accepted))
 	return finding{
 		gate:    gateRate,
 		name:    "accepted answers that newer records have withdrawn",

@@ -16,17 +16,17 @@ import (
 // Tasks returns the task function for each kind of stage that this package implements.
 func Tasks() task.Table {
 	return task.Table{
-		stagekind.Compare:    runCompare,
-		stagekind.Cross:      runCross,
-		stagekind.Exec:       runExec,
-		stagekind.Features:   runFeatures,
-		stagekind.Idle:       runIdle,
-		stagekind.Noop:       runNoop,
-		stagekind.Promote:    runPromote,
-		stagekind.Shard:      runShard,
-		stagekind.Items:      runItems,
-		stagekind.Tune:       runTune,
-		stagekind.Validate:   runValidate,
+		stagekind.Compare:  runCompare,
+		stagekind.Cross:    runCross,
+		stagekind.Exec:     runExec,
+		stagekind.Features: runFeatures,
+		stagekind.Idle:     runIdle,
+		stagekind.Noop:     runNoop,
+		stagekind.Promote:  runPromote,
+		stagekind.Shard:    runShard,
+		stagekind.Items:    runItems,
+		stagekind.Tune:     runTune,
+		stagekind.Validate: runValidate,
 	}
 }
 
