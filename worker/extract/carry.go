@@ -115,7 +115,7 @@ func (r carryRules) carryRevision(c carried, stored, source []dataplane.Event) c
 		c.backed = r.hideFiltered(stored, newest)
 	}
 	if r.mayHaveExpired && revision == newest[0].Updated {
-		c.expired = expiredSkills(stored, newest)
+		c.expired = r.expiredSkills(stored, newest)
 	}
 	switch {
 	case len(c.backed)+len(c.expired) > 0:
@@ -141,13 +141,16 @@ func newestRevision(records []dataplane.Event) (newest []dataplane.Event) {
 	return newest
 }
 
-// expiredSkills returns the stored events whose skills the same revision in the source lacks. If that revision has another skill, it
-// was replaced, and nothing has expired.
-func expiredSkills(stored, source []dataplane.Event) []dataplane.Event {
-	skills := skillsOf(source)
-	if !lake.HasFewerSkills(skills, skillsOf(stored)) {
+// expiredSkills returns the stored events whose skills the same revision in the source lacks. If that revision has a new skill, it
+// was replaced, and nothing has expired. A skill is not new if a filter may have kept it from being stored.
+func (r carryRules) expiredSkills(stored, source []dataplane.Event) []dataplane.Event {
+	storedSkills := skillsOf(stored)
+	isNew := func(e dataplane.Event) bool { return isVisible(e) && !slices.Contains(storedSkills, skillOf(e)) }
+	hasNewFilters := r.keepsRecords && !r.filters.isUnchanged
+	if !hasNewFilters && slices.ContainsFunc(source, isNew) {
 		return nil
 	}
+	skills := skillsOf(source)
 	return slices.DeleteFunc(slices.Clone(stored), func(e dataplane.Event) bool { return slices.Contains(skills, skillOf(e)) })
 }
 

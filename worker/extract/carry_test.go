@@ -57,6 +57,8 @@ func TestCarryStudent_KeepsWhatTheSourceDoesNotReplace(t *testing.T) {
 		"hidden row deleted":   {rules: table, stored: "hidden a 0", want: "hidden a 0"},
 		"moved row":            {rules: movedRow, stored: "visible a 0", want: "moved - 0"},
 		"one skill filtered":   {rules: revised, stored: "visible a 1, visible b 1", source: "hidden a 1, visible b 1", want: "hidden a 1"},
+		"other skill filtered": {rules: revised, stored: "visible a 1", source: "hidden b 1", want: "visible a 1", expired: 1},
+		"skill replaced":       {rules: revised, stored: "visible a 1", source: "visible b 1"},
 		"newest expired":       {rules: revised, stored: "visible b 2", source: "visible a 1", want: "visible b 2", expired: 1},
 		"newer is filtered":    {rules: revised, stored: "visible a 1", source: "hidden a 2", want: "visible a 1"},
 		"marker expired": {

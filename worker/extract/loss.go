@@ -99,6 +99,7 @@ func (e edit) newLossCheck(ctx context.Context, made *lake.Extraction) (c lossCh
 		stored: stored, mask: e.mask,
 		ignoresStudents: stored.records.Mask != e.mask.Fingerprint() || old.Columns.Student != current.Columns.Student,
 		ignoresTimes:    old.Source.Kind == current.Source.Kind && !hasSameTimes(old.Columns, current.Columns),
+		matchesIDs:      e.start.base == e.a.Stored.Hash && e.start.mode != readOther,
 		mayMove:         hasNewerRecords && made.MoveRule != lake.MoveNothing,
 	}
 	return c, nil

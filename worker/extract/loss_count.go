@@ -45,12 +45,13 @@ type lossCounter struct {
 	bounds table.Bounds // answers outside the bounds do not count
 
 	ignoresStudents, ignoresTimes bool // the edit has changed this field too
+	matchesIDs                    bool // the mapping is the same, so an answer with an ID is not lost if it only has another time
 	mayMove                       bool // a row may have moved to another student without leaving its older record in the source
 }
 
-type studentTime struct {
-	student string
-	time    int64
+type countedAnswer struct {
+	student, id string
+	time        int64
 }
 
 // countMissing returns the number of stored answers that are in none of the other sets.
@@ -108,7 +109,7 @@ func (c lossCounter) countUnmatched(ctx context.Context, others []answerSet, has
 		if err != nil {
 			return 0, err
 		}
-		found := make([]map[studentTime]int64, len(others))
+		found := make([]map[countedAnswer]int64, len(others))
 		for k, other := range others {
 			if found[k], err = c.countAnswers(ctx, other, other.answersIn, from, from+step); err != nil {
 				return 0, err
@@ -120,7 +121,7 @@ func (c lossCounter) countUnmatched(ctx context.Context, others []answerSet, has
 }
 
 // countShortfall returns by how much the stored counts exceed the highest of the other counts.
-func countShortfall(stored map[studentTime]int64, others []map[studentTime]int64) (missing int64) {
+func countShortfall(stored map[countedAnswer]int64, others []map[countedAnswer]int64) (missing int64) {
 	for key, n := range stored {
 		matched := int64(0)
 		for _, counts := range others {
@@ -134,8 +135,8 @@ func countShortfall(stored map[studentTime]int64, others []map[studentTime]int64
 // countAnswers counts the answers in a range of a set's parts. answersIn selects them from a student's records.
 func (c lossCounter) countAnswers(
 	ctx context.Context, s answerSet, answersIn func([]dataplane.Event) []dataplane.Event, from, to int,
-) (map[studentTime]int64, error) {
-	counts := map[studentTime]int64{}
+) (map[countedAnswer]int64, error) {
+	counts := map[countedAnswer]int64{}
 	for k := from; k < to; k++ {
 		err := s.records.ReadPartStudents(ctx, s.blobs, k, func(records []dataplane.Event) error {
 			c.addStudent(counts, answersIn(records))
@@ -148,7 +149,7 @@ func (c lossCounter) countAnswers(
 	return counts, nil
 }
 
-func (c lossCounter) addStudent(counts map[studentTime]int64, history []dataplane.Event) {
+func (c lossCounter) addStudent(counts map[countedAnswer]int64, history []dataplane.Event) {
 	if len(history) == 0 || c.mask.HasForgotten(history[0].Student) {
 		return
 	}
@@ -156,11 +157,13 @@ func (c lossCounter) addStudent(counts map[studentTime]int64, history []dataplan
 		if c.bounds.Excludes(answer.Time) {
 			continue
 		}
-		var key studentTime
+		var key countedAnswer
 		if !c.ignoresStudents {
 			key.student = answer.Student
 		}
-		if !c.ignoresTimes {
+		if c.matchesIDs && answer.ID != "" {
+			key.id = answer.ID
+		} else if !c.ignoresTimes {
 			key.time = answer.Time
 		}
 		counts[key]++

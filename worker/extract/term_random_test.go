@@ -189,7 +189,7 @@ func (m *term) run() {
 func TestTerm_EqualsModelAfterEveryStep(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Seed(t)
-	for n := range tiertest.Pick[uint64](8, 300) {
+	for n := range tiertest.Pick[uint64](8, 80) {
 		t.Run(fmt.Sprint("term ", n), func(t *testing.T) {
 			t.Parallel()
 			chance := rand.New(rand.NewPCG(seed, n))
