@@ -15,6 +15,9 @@ type Export struct {
 	Rows []dataplane.Event
 	// Zone is the time zone in which a date without a time of day was read as midnight.
 	Zone *time.Location
+	// MatchesRegrades adds the rule of featurelevel.MatchedAttempts: an attempt also matches its exported answer if the source
+	// has changed the outcome or the skills. Earlier datasets and predictions can be reproduced only without it.
+	MatchesRegrades bool
 }
 
 // Attempt is the newest version of an attempt in the attempt log.
@@ -40,10 +43,12 @@ type Step struct {
 
 // Result is a student's joined history.
 type Result struct {
-	Steps []Step // in order of time; every attempt occurs once
+	Steps []Step // in order of time; every attempt occurs once, unless it is superseded
 	// Replaced has, for each attempt, the first row of the exported answer with its ID, or None.
 	Replaced []int
-	Dropped  int // number of exported answers that were replaced or cancelled
+	// Superseded has, for each attempt, the first row of the regraded answer that Steps has instead of the attempt, or None.
+	Superseded []int
+	Dropped    int // number of matches, each of which drops an exported answer or a superseded attempt
 	// Undecided is the number of kept answers that may also be attempts. They are not older than an attempt without a
 	// match, or they have neither a date nor an ID.
 	Undecided int
@@ -53,16 +58,20 @@ type Result struct {
 //
 //   - An attempt replaces the exported answer with its ID and skill, if the outcomes agree or the attempt is a
 //     correction. It keeps that answer's place, unless it has its own time.
+//   - With MatchesRegrades, any other attempt matches the exported answer with its ID and question, if their times are
+//     near. That answer supersedes the attempt, unless the attempt is a correction, which replaces it.
 //   - Any other attempt cancels at most one exported answer to the same question, with the same outcome unless the
-//     attempt is a correction. It cancels the nearest in time, within five minutes or on the date of an answer that
-//     has only a date.
+//     attempt is a correction. It cancels the nearest of the answers whose times are near.
 //
-// Every other exported answer is kept.
+// Times are near within five minutes, or on the date of an answer that has only a date. Every other exported answer is kept.
 func (x Export) Join(attempts []Attempt) Result {
 	m := newMatcher(x, attempts)
 	m.matchIDs()
+	if x.MatchesRegrades {
+		m.matchRegrades()
+	}
 	m.matchTimes()
-	return Result{Steps: m.mergeByTime(), Replaced: m.replaced, Dropped: m.matches, Undecided: m.countUndecided()}
+	return Result{Steps: m.mergeByTime(), Replaced: m.replaced, Superseded: m.superseded, Dropped: m.matches, Undecided: m.countUndecided()}
 }
 
 // Replace returns the event of an attempt that replaces an exported answer. The attempt inherits the details that it

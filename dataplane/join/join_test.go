@@ -39,6 +39,7 @@ type joinCase struct {
 	rows      []dataplane.Event
 	attempts  []join.Attempt
 	zone      string
+	regrades  bool
 	want      string
 	undecided int
 }
@@ -50,7 +51,7 @@ func checkJoins(t *testing.T, cases map[string]joinCase) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := join.Export{Rows: c.rows, Zone: zone}.Join(c.attempts)
+		r := join.Export{Rows: c.rows, Zone: zone, MatchesRegrades: c.regrades}.Join(c.attempts)
 		if got := describe(r.Steps); got != c.want || r.Undecided != c.undecided {
 			t.Errorf("%s: got %q with %d undecided, want %q with %d", name, got, r.Undecided, c.want, c.undecided)
 		}

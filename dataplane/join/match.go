@@ -23,24 +23,28 @@ type matcher struct {
 	Export
 	attempts []Attempt
 
-	ids      idIndex
-	answerOf []int  // by row
-	dropped  []bool // by answer: an attempt has replaced or cancelled it
-	replaced []int  // by attempt; see Result.Replaced
-	matched  []bool // by attempt: it has replaced or cancelled an answer
-	matches  int
+	ids        idIndex
+	answerOf   []int  // by row
+	taken      []bool // by answer: it has matched an attempt
+	dropped    []bool // by answer: an attempt has replaced or cancelled it
+	replaced   []int  // by attempt; see Result.Replaced
+	superseded []int  // by attempt; see Result.Superseded
+	matched    []bool // by attempt: it has matched an answer
+	matches    int
 }
 
 func newMatcher(x Export, attempts []Attempt) *matcher {
 	ids := indexIDs(x.Rows)
 	return &matcher{
-		Export:   x,
-		attempts: attempts,
-		ids:      ids,
-		answerOf: groupRows(x.Rows, &ids),
-		dropped:  make([]bool, len(x.Rows)),
-		replaced: slices.Repeat([]int{None}, len(attempts)),
-		matched:  make([]bool, len(attempts)),
+		Export:     x,
+		attempts:   attempts,
+		ids:        ids,
+		answerOf:   groupRows(x.Rows, &ids),
+		taken:      make([]bool, len(x.Rows)),
+		dropped:    make([]bool, len(x.Rows)),
+		replaced:   slices.Repeat([]int{None}, len(attempts)),
+		superseded: slices.Repeat([]int{None}, len(attempts)),
+		matched:    make([]bool, len(attempts)),
 	}
 }
 
@@ -66,7 +70,7 @@ func groupRows(rows []dataplane.Event, ids *idIndex) []int {
 // canMatch reports whether a row's answer is still unmatched, and agrees with an attempt in skill and outcome.
 func (m *matcher) canMatch(row int, a *Attempt) bool {
 	answer := m.answerOf[row]
-	if m.dropped[answer] {
+	if m.taken[answer] {
 		return false
 	}
 	if !a.Correction && m.Rows[answer].Correct != a.Correct {
@@ -128,10 +132,65 @@ func (m *matcher) findAnswer(id string, a *Attempt) int {
 	return found
 }
 
-func (m *matcher) drop(answer, attempt int) {
-	m.dropped[answer] = true
+// pair records that an answer and an attempt are the same, so that neither matches again.
+func (m *matcher) pair(answer, attempt int) {
+	m.taken[answer] = true
 	m.matched[attempt] = true
 	m.matches++
+}
+
+// drop pairs an answer with an attempt, and removes the answer.
+func (m *matcher) drop(answer, attempt int) {
+	m.pair(answer, attempt)
+	m.dropped[answer] = true
+}
+
+// matchRegrades pairs each attempt without a match with the exported answer that is the same except for its outcome or skills.
+func (m *matcher) matchRegrades() {
+	for k := range m.attempts {
+		if m.matched[k] {
+			continue
+		}
+		a := &m.attempts[k]
+		switch answer := m.findRegraded(a); {
+		case answer == None:
+		case a.Correction:
+			m.replaced[k] = answer
+			m.drop(answer, k)
+		default:
+			m.superseded[k] = answer
+			m.pair(answer, k)
+		}
+	}
+}
+
+// findRegraded returns the unmatched answer with an attempt's ID and question whose time is near, or None.
+func (m *matcher) findRegraded(a *Attempt) int {
+	if !value.IsPlausibleDate(a.Time) {
+		return None
+	}
+	for _, id := range m.ids.spellingsOf(a) {
+		for row := m.ids.firstRow(id); row != None; row = m.ids.next[row] {
+			e := &m.Rows[row]
+			if !m.taken[m.answerOf[row]] && isSameQuestion(e, a) && m.distance(e, a) <= tolerance {
+				return m.answerOf[row]
+			}
+		}
+	}
+	return None
+}
+
+// isSameQuestion compares the items of an answer and an attempt, or their skills if either has no item.
+func isSameQuestion(e *dataplane.Event, a *Attempt) bool {
+	if e.Item == "" || a.Item == "" {
+		return isSameSkill(e.Skill, a.Skill)
+	}
+	return isSameID(e.Item, a.Item)
+}
+
+// distance returns the time between an exported answer and an attempt, in microseconds.
+func (x Export) distance(e *dataplane.Event, a *Attempt) int64 {
+	return max(e.Time-a.Time, a.Time-x.endOf(e.Time), 0)
 }
 
 // matchTimes lets each attempt without a match cancel the nearest exported answer. Corrections choose last, because
@@ -162,7 +221,7 @@ func (m *matcher) findNearest(a *Attempt) int {
 	lowest := int64(math.MaxInt64)
 	for row := from; row < to; row++ {
 		e := &m.Rows[row]
-		distance := max(e.Time-a.Time, a.Time-m.endOf(e.Time), 0)
+		distance := m.distance(e, a)
 		if distance > tolerance || !isSameItem(e.Item, a.Item) || !m.canMatch(row, a) {
 			continue
 		}
@@ -212,7 +271,7 @@ func (m *matcher) countUndecided() (count int) {
 	}
 	for row := range m.Rows {
 		e := &m.Rows[row]
-		if m.answerOf[row] != row || m.dropped[row] {
+		if m.answerOf[row] != row || m.taken[row] {
 			continue
 		}
 		isUnidentified := !value.IsPlausibleDate(e.Time) && e.ID == ""

@@ -11,9 +11,11 @@ func (m *matcher) mergeByTime() []Step {
 	inPlaceOf := slices.Repeat([]int{None}, len(m.Rows)) // by row: the attempt that takes its place
 	var moved []int                                      // the attempts that are placed by their own time
 	for k, row := range m.replaced {
-		if row != None && keepsPlace(&m.attempts[k], m.Rows[row].Time) {
+		switch {
+		case m.superseded[k] != None:
+		case row != None && keepsPlace(&m.attempts[k], m.Rows[row].Time):
 			inPlaceOf[row] = k
-		} else {
+		default:
 			moved = append(moved, k)
 		}
 	}
