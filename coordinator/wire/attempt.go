@@ -35,6 +35,8 @@ type AttemptLog struct {
 	// JoinedFrom is the sequence number of the first attempt that was recorded at feature level LevelJoinedAnswers or
 	// above; 0 if there is none.
 	JoinedFrom uint64 `json:"joined_from,omitempty"`
+	// MatchedFrom is the sequence number of the first attempt that was recorded at feature level 27 or above; 0 if there is none.
+	MatchedFrom uint64 `json:"matched_from,omitempty"`
 }
 
 // AttemptPosition is the position of an attempt in the log.

@@ -97,6 +97,9 @@ func (t *tx) appendRequest(log *wire.AttemptLog, salts [][]byte, request []wire.
 		if log.JoinedFrom == 0 && t.level() >= featurelevel.JoinedAnswers {
 			log.JoinedFrom = a.Seq
 		}
+		if log.MatchedFrom == 0 && t.level() >= featurelevel.MatchedAttempts {
+			log.MatchedFrom = a.Seq
+		}
 		t.put(tableAttempts, &attempt{Attempt: a, Index: t.index, Appended: t.now})
 	}
 }

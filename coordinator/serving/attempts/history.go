@@ -34,6 +34,8 @@ type history struct {
 	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
 	// feature levels below featurelevel.JoinedAnswers applies.
 	JoinsByIdentity bool
+	// MatchesRegrades is the value of join.Export.MatchesRegrades for this history.
+	MatchesRegrades bool
 	// IsReplay marks a result of HistoryThrough. It may have the answers of an erased student, so no response may show it.
 	IsReplay bool
 
@@ -83,6 +85,7 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.summary = h.indexed
 	h.logEnd = v.AttemptLog().Last
 	h.JoinsByIdentity = v.Level() >= featurelevel.JoinedAnswers
+	h.MatchesRegrades = v.Level() >= featurelevel.MatchedAttempts
 
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))

@@ -18,8 +18,9 @@ func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, 
 	if h.scopeErr != nil {
 		return nil, h.scopeErr
 	}
-	joinedFrom := v.AttemptLog().JoinedFrom
-	h.JoinsByIdentity = joinedFrom != 0 && seq >= joinedFrom
+	log := v.AttemptLog()
+	h.JoinsByIdentity = log.JoinedFrom != 0 && seq >= log.JoinedFrom
+	h.MatchesRegrades = log.MatchedFrom != 0 && seq >= log.MatchedFrom
 	h.IsReplay = true
 	return h.upTo(seq)
 }

@@ -7,11 +7,11 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// joinAsSent is like join.Export.Join, but does not let the dataset's copies change the attempts. A student's progress would
+// joinAsSent is like export.Join, but does not let the dataset's copies change the attempts. A student's progress would
 // otherwise depend on the version. logged has the answer of each attempt.
-func (p *Past) joinAsSent(joinable []join.Attempt, logged []attempts.Answer) join.Result {
+func (p *Past) joinAsSent(export join.Export, joinable []join.Attempt, logged []attempts.Answer) join.Result {
 	p.respell(joinable, logged)
-	result := p.export.Join(joinable)
+	result := export.Join(joinable)
 	for k, step := range result.Steps {
 		switch {
 		case step.Attempt == join.None:

@@ -27,10 +27,12 @@ type Past struct {
 type cacheKey struct {
 	scope string // identifies the visible attempts, which may differ between models that share a dataset
 	lost  uint64 // the history's Lost count, because writing off a lost segment removes attempts
+
+	matchesRegrades bool // differs between a read and a replay of entries from before an upgrade
 }
 
 func cacheKeyOf(log *attempts.Recorded) cacheKey {
-	return cacheKey{scope: log.Scope().Key(), lost: log.Lost}
+	return cacheKey{scope: log.Scope().Key(), lost: log.Lost, matchesRegrades: log.MatchesRegrades}
 }
 
 // rowDetails has the fields of an attempts.Answer that its row lacks.
@@ -120,12 +122,15 @@ func (p *Past) joinByIdentity(log *attempts.Recorded) (cachedJoin, error) {
 	if err != nil {
 		return cachedJoin{}, err
 	}
+	export := p.export
+	export.MatchesRegrades = log.MatchesRegrades
 	var result join.Result
 	if log.Scope().ConfirmsProgress() {
-		result = p.joinAsSent(joinable, logged)
+		result = p.joinAsSent(export, joinable, logged)
 	} else { // an older version must keep its predictions
-		result = p.export.Join(joinable)
+		result = export.Join(joinable)
 	}
+	placeSuperseded(&result)
 
 	joined := p.joinedOf(&result, logged)
 	exported := p.export.End()
@@ -137,6 +142,21 @@ func (p *Past) joinByIdentity(log *attempts.Recorded) (cachedJoin, error) {
 		maxEnd:   log.End,
 		bytes:    int64(bytesPerPast + joined.bytes() + exported.Bytes()),
 	}, nil
+}
+
+// placeSuperseded adds each superseded attempt to the step of its regraded answer, because every attempt needs a position.
+func placeSuperseded(result *join.Result) {
+	attemptOf := map[int]int{} // by row
+	for attempt, row := range result.Superseded {
+		if row != join.None {
+			attemptOf[row] = attempt
+		}
+	}
+	for k, step := range result.Steps {
+		if attempt, ok := attemptOf[step.Row]; ok {
+			result.Steps[k].Attempt = attempt
+		}
+	}
 }
 
 // joinedOf converts the result of a join.
@@ -171,6 +191,11 @@ func (p *Past) headSteps(result *join.Result, logged []attempts.Answer) []join.S
 func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.Answer) attempts.Answer {
 	if step.Attempt == join.None {
 		return p.answer(step.Row)
+	}
+	if result.Superseded[step.Attempt] != join.None {
+		regraded := p.answer(step.Row)
+		regraded.ID = logged[step.Attempt].ID
+		return regraded
 	}
 	replacedRow := result.Replaced[step.Attempt]
 	if replacedRow == join.None {

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -108,5 +109,63 @@ func TestJoin_KeepsFieldsOfEachAnswerInEveryMode(t *testing.T) {
 		if d := cmp.Diff(want, joined.head); d != "" {
 			t.Errorf("%s (-want +got):\n%s", multiSkill, d)
 		}
+	}
+}
+
+func TestJoin_MatchesRegradesOnlyForEntriesRecordedAfterUpgrade(t *testing.T) {
+	t.Parallel()
+	const start, hour = 1_780_000_000_000_000, 3_600_000_000
+	past := newPast([]dataplane.Event{{ID: "1", Item: "q", Skill: "s", Correct: true, Time: start}}, lake.Combine, time.UTC)
+	log := openTestLog(t, featurelevel.MatchedAttempts-1)
+	keys := map[uint64]cacheKey{}
+	fromData := func(r *attempts.Recorded, err error) uint64 {
+		t.Helper()
+		log.check(err)
+		joined, err := past.join(r)
+		log.check(err)
+		keys[joined.FromData()] = cacheKeyOf(r)
+		return joined.FromData()
+	}
+	var got []uint64
+	log.add(wire.Attempt{Student: "ann", ID: "1", Item: "q", Skill: "s", Time: start})
+	got = append(got, fromData(log.HistoryOf(t.Context(), nil, "ann")))
+
+	log.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.MatchedAttempts})
+	got = append(got, fromData(log.HistoryOf(t.Context(), nil, "ann")))
+	log.add(wire.Attempt{Student: "ann", ID: "2", Item: "q", Skill: "s", Time: start + hour})
+	log.add(wire.Attempt{Student: "ann", ID: "3", Item: "q", Skill: "s", Time: start + 2*hour})
+	got = append(got, fromData(log.HistoryThrough(t.Context(), nil, "ann", 1)))
+	got = append(got, fromData(log.HistoryThrough(t.Context(), nil, "ann", 2)))
+	if want := []uint64{1, 0, 1, 0}; !slices.Equal(got, want) {
+		t.Errorf("unmatched answers before the upgrade, in a read after it, and through two entries: got %v, want %v", got, want)
+	}
+	if keys[0] == keys[1] {
+		t.Errorf("both rules have the cache key %+v, want different keys", keys[0])
+	}
+}
+
+func TestJoin_GivesRegradedAnswerThePositionOfItsAttempt(t *testing.T) {
+	t.Parallel()
+	const start, minute = 1_780_000_000_000_000, 60_000_000
+	events := []dataplane.Event{
+		{ID: "old", Item: "p", Skill: "s", Time: start - 60*minute},
+		{ID: "1", Item: "q", Skill: "t", Correct: true, Time: start},
+	}
+	log := openTestLog(t, featurelevel.MatchedAttempts)
+	log.add(wire.Attempt{Student: "ann", ID: "1", Item: "q", Skill: "s", Time: start + minute})
+	log.add(wire.Attempt{Student: "ann", ID: "2", Item: "q", Skill: "s", Time: start + 2*minute})
+	recorded, err := log.HistoryOf(t.Context(), nil, "ann")
+	log.check(err)
+	joined, err := newPast(events, lake.Combine, time.UTC).join(recorded)
+	log.check(err)
+
+	got, err := joined.Answers(recorded, joined.PositionOf(0), joined.PositionOf(recorded.End))
+	log.check(err)
+	want := []attempts.Answer{
+		{ID: "1", StepAttempt: wire.StepAttempt{Item: "q", Skill: "t", Correct: true}, Moment: dataplane.Moment{Time: start}},
+		{ID: "2", StepAttempt: wire.StepAttempt{Item: "q", Skill: "s"}, Moment: dataplane.Moment{Time: start + 2*minute}},
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("answers from the first attempt on (-want +got):\n%s", d)
 	}
 }
