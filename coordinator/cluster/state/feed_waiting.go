@@ -58,11 +58,17 @@ func (v *View) regularRunsSince(feed *wire.Feed, read wire.FedDataset) (runs []*
 	return runs
 }
 
-// newestVersionJob finds the job that has registered a model's newest version.
+// newestVersionJob finds the job that has registered a model's newest version. It skips an erasure's retraining, which reads no
+// new answers.
 func (v *View) newestVersionJob(model string) (*wire.Job, bool) {
-	newest, ok := v.VersionNamed(nil, model, wire.Latest)
-	if !ok {
-		return nil, false
+	for _, version := range slices.Backward(v.Versions(nil, model)) {
+		if version.External != nil {
+			continue
+		}
+		j, ok := v.Job(nil, version.Job)
+		if !ok || j.Name != wire.RetrainingName(model) {
+			return j, ok
+		}
 	}
-	return v.Job(nil, newest.Job)
+	return nil, false
 }
