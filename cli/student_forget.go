@@ -33,6 +33,9 @@ trained on the student's data are retrained, at once or by the coordinators' era
 terminal, the command first shows what it found and asks for confirmation.
 Only admins can erase students. See "cohort docs erasure".
 
+An erasure covers only the given IDs. If a student had a former ID, for example before accounts were
+merged, erase that ID too.
+
 To erase a class or a school, list the IDs in --file. If any ID has no data, nothing is erased
 without --unseen. It is safe to repeat an interrupted command.`
 	return c
@@ -68,6 +71,16 @@ func (p *program) forgetStudents(c *cli.Context) error {
 			return err
 		}
 	}
+	if err := p.printErasure(c, ids, r); err != nil {
+		return err
+	}
+	p.inform("note: an erasure covers only the given IDs. " +
+		"Older copies under a former ID, for example from before accounts were merged, need their own erasure.")
+	return nil
+}
+
+// printErasure prints how far the erasure of the students with the given IDs has progressed.
+func (p *program) printErasure(c *cli.Context, ids []string, r wire.ForgottenReply) error {
 	if p.format == "json" {
 		return p.printJSON(r)
 	}

@@ -29,7 +29,7 @@ func TestSchedule_ContinuesAfterErasureOfFilteredStudent(t *testing.T) {
 	run("job", "run", job, "-q").expect(t, 0, "")
 	want := trigger()
 
-	run("student", "forget", "guest-1", "--yes").expect(t, 0, "")
+	run("student", "forget", "guest-1", "--yes").expect(t, 0, "under a former ID")
 	poll.Until(t, "the certificate", func() bool { return run("student", "certificate", "guest-1").code == 0 })
 	run("job", "run", job, "-q").expect(t, 5, "An erasure has deleted an upload")
 	for range 2 {

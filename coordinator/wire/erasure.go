@@ -207,6 +207,8 @@ func (c *ErasureCertificate) Describe() string {
 		fmt.Fprintf(&b, " Lost files that could not be searched (listed as lost): %d.", len(c.Lost))
 	}
 	b.WriteString(c.describeRemains())
+	b.WriteString(" This certificate covers only this id." +
+		" Older copies of the student's answers under a former id, for example from before accounts were merged, need their own erasure.")
 	if c.MLflowUnsearched {
 		b.WriteString(" The runs and artifacts of MLflow's clients could not be searched, and are still stored." +
 			" The cluster does not serve them until their journal is restored and the student is erased from it.")

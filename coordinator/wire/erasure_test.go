@@ -21,3 +21,11 @@ func TestErasureCertificate_DoesNotListSharedWeightsAsDeleted(t *testing.T) {
 		}
 	}
 }
+
+func TestErasureCertificate_SaysThatFormerIDsNeedTheirOwnErasure(t *testing.T) {
+	t.Parallel()
+	var c wire.ErasureCertificate
+	if got, want := c.Describe(), "under a former id"; !strings.Contains(got, want) {
+		t.Errorf("statement = %q, want it to contain %q", got, want)
+	}
+}
