@@ -132,6 +132,7 @@ var (
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
 			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals, featurelevel.NewerModels, featurelevel.DividedStages,
+			featurelevel.ChangedSettings,
 		},
 		AllCores: true,
 		Inputs: contents{

@@ -24,13 +24,19 @@ func (e *Evaluation) WithGateSummaries() *Evaluation {
 	return &described
 }
 
-// SummarizeFailedGates returns the joined summaries of the failed gates, or "" if all gates pass.
+// SummarizeFailedGates returns the joined summaries of the failed gates, or "" if all gates pass. If gates.accept_newer would have
+// relaxed a failed gate, it also says which settings have prevented that.
 func (e *Evaluation) SummarizeFailedGates() string {
 	var summaries []string
+	isRelaxable := false
 	for _, g := range e.WithGateSummaries().Gates {
 		if !g.Pass {
 			summaries = append(summaries, g.Summary)
+			isRelaxable = isRelaxable || g.Name == "improvement" || g.Name == GateStarter
 		}
+	}
+	if isRelaxable && len(e.ChangedSettings) > 0 {
+		summaries = append(summaries, e.explainChangedSettings())
 	}
 	return strings.Join(summaries, "; ")
 }

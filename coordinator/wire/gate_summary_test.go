@@ -1,6 +1,7 @@
 package wire_test
 
 import (
+	"strings"
 	"testing"
 
 	"cohort/coordinator/jobfile"
@@ -45,5 +46,37 @@ func TestGateSummaries_MarkGatesThatPassWithoutRunning(t *testing.T) {
 		if got := e.Gates[k].Summary; got != "" {
 			t.Errorf("%s: the stored gate has the summary %q, want none", g.Name, got)
 		}
+	}
+}
+
+func TestGateSummaries_NameTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
+	t.Parallel()
+	const explanation = "gates.accept_newer did not apply, because the training settings differ from those of version 4 in " +
+		"split.train_window, train.lr: restore those settings, or"
+	changed := []string{"split.train_window", "train.lr"}
+	for name, c := range map[string]struct {
+		gates   jobfile.GatesSpec
+		changed []string
+		want    bool
+	}{
+		"failed improvement": {gates: jobfile.GatesSpec{Improvement: 0.5}, changed: changed, want: true},
+		"failed starter":     {gates: jobfile.GatesSpec{Starter: true}, changed: changed, want: true},
+		"passed improvement": {gates: jobfile.GatesSpec{Improvement: 0.01}, changed: changed},
+		"another gate":       {gates: jobfile.GatesSpec{AUC: 0.9}, changed: changed},
+		"same settings":      {gates: jobfile.GatesSpec{Improvement: 0.5}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := wire.Evaluation{
+				Baseline: 4, Of: wire.Measures{AUC: 0.7, Answers: 1000}, Gain: 0.02, GainLow: 0.01, Starter: &wire.Measures{AUC: 0.71},
+				ChangedSettings: c.changed,
+			}
+			c.gates.AcceptNewer = true
+			e.Gates = wire.CheckGates(c.gates, e)
+			summary := e.SummarizeFailedGates()
+			if got := strings.Contains(summary, explanation); got != c.want {
+				t.Errorf("the summary %q has the explanation: %t, want %t", summary, got, c.want)
+			}
+		})
 	}
 }

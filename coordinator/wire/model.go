@@ -265,6 +265,9 @@ type Evaluation struct {
 	Level int `json:"level,omitempty"`
 	// Update is "data" or "rules" if the candidate has the baseline's training settings, and a new dataset or new rules.
 	Update Update `json:"update,omitempty"`
+	// ChangedSettings has the job file's keys in which the training settings differ from the baseline's, if the job sets
+	// gates.accept_newer. That key does not apply then. The field is absent below feature level 27.
+	ChangedSettings []string `json:"changed_settings,omitempty"`
 	// Baselines has the metrics of the simple predictors (logistic, skill_mean and starter) on all test answers.
 	Baselines map[string]Measures `json:"baselines,omitempty"`
 

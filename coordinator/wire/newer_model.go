@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 )
@@ -43,10 +44,19 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 	if e.Update == UpdateData && notWorse.Pass {
 		better.Text += "; set gates.accept_newer: true to promote a model with newer data unless it is worse"
 	}
-	if g.AcceptNewer && e.Baseline != 0 {
+	if len(e.ChangedSettings) > 0 {
+		better.Text += "; " + e.explainChangedSettings()
+	} else if g.AcceptNewer && e.Baseline != 0 {
 		better.Text += "; gates.accept_newer applies only to new data that lacks none of production's answers, with production's training settings"
 	}
 	return better
+}
+
+// explainChangedSettings says why gates.accept_newer did not apply, and how to make it apply again.
+func (e *Evaluation) explainChangedSettings() string {
+	const format = "gates.accept_newer did not apply, because the training settings differ from those of %s in %s: " +
+		"restore those settings, or have an admin promote or deploy this version once with --force --reason"
+	return fmt.Sprintf(format, baselineOf(*e), strings.Join(e.ChangedSettings, ", "))
 }
 
 // isNearChance reports whether guessing might give an AUC. On n answers, the AUC of guessing has a standard deviation of 0.6/√n

@@ -396,4 +396,6 @@ const (
 	StoredRecords = 27
 	// MatchedAttempts joins an attempt with the source's answer that has its ID and item, even if the source has regraded it.
 	MatchedAttempts = 27
+	// ChangedSettings makes an evaluation name the training settings that keep gates.accept_newer from applying.
+	ChangedSettings = 27
 )

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -28,19 +27,8 @@ func servingRulesOf(m checkpoint.Model) servingRules {
 	return rules
 }
 
-// findUpdate returns the value of wire.Evaluation.Update.
-func (c *comparison) findUpdate(ctx context.Context) (wire.Update, error) {
-	if c.production == nil {
-		return "", nil
-	}
-	old, err := readLineage(ctx, c.env.Blobs, c.a.Production)
-	if err != nil {
-		return "", fmt.Errorf("read the manifest of the model in production: %w", err)
-	}
-	isSame, err := c.hasTrainingSettingsOf(ctx, old)
-	if err != nil || !isSame {
-		return "", err
-	}
+// findUpdate returns the value of wire.Evaluation.Update for a candidate that has the training settings of production's manifest.
+func (c *comparison) findUpdate(ctx context.Context, old wire.ModelManifest) (wire.Update, error) {
 	hasNewKey, err := c.hasOtherMaskKey(ctx, old.Dataset)
 	awaitsRetraining := c.a.Production.Remaining.HasDeadline()
 	switch {
@@ -82,20 +70,20 @@ func (c *comparison) neededStudents(ctx context.Context, o *wire.Overlap) (int, 
 	if err != nil {
 		return 0, fmt.Errorf("read the manifest of the model in production: %w", err)
 	}
-	if isSame, err := c.hasTrainingSettingsOf(ctx, old); err != nil || !isSame {
+	if changed, err := c.findChangedSettings(ctx, old); err != nil || len(changed) > 0 {
 		return minCompared, err
 	}
 	return 1, nil
 }
 
-// hasTrainingSettingsOf reports whether the candidate's job file could have produced the settings in a manifest. It ignores the
-// values that the file leaves to the hyperparameter search, or to the size of the dataset.
-func (c *comparison) hasTrainingSettingsOf(ctx context.Context, m wire.ModelManifest) (bool, error) {
+// findChangedSettings returns the keys in which the candidate's job file differs from the training settings in a manifest. It ignores
+// the values that the file leaves to the hyperparameter search, or to the size of the dataset.
+func (c *comparison) findChangedSettings(ctx context.Context, m wire.ModelManifest) ([]string, error) {
 	in := c.a.Stage.Inputs
 	own := wire.TrainSettings{Window: c.s.Window, Split: c.s.Split, Model: c.s.Model, Train: c.s.Train}
 	old, err := train.TunedSettings(ctx, c.env, in, wire.TrainSettings{Window: m.Window, Split: m.Split, Model: m.Spec, Train: m.Train})
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	if in["best"] != "" { // these two depend on which trial has won
 		old.Train.BatchScaling = own.Train.BatchScaling
@@ -108,7 +96,11 @@ func (c *comparison) hasTrainingSettingsOf(ctx context.Context, m wire.ModelMani
 		old.Train.LR = 0
 	}
 	old.Train.Kernels = own.Train.Kernels // does not affect the weights
-	return reflect.DeepEqual(own, old) && m.MultiSkill == c.data.Set.MultiSkill, nil
+	keys := differingKeys(own, old)
+	if m.MultiSkill != c.data.Set.MultiSkill {
+		keys = append(keys, "data.multi_skill")
+	}
+	return keys, nil
 }
 
 // hasOtherMaskKey reports whether a dataset is known to have another mask key than the candidate's data.
@@ -127,7 +119,7 @@ func (c *comparison) hasOtherMaskKey(ctx context.Context, dataset string) (bool,
 }
 
 // addGateInputs sets the fields of the evaluation that the gates read from featurelevel.NewerModels on.
-func (out *evaluateResult) addGateInputs(ctx context.Context, c *comparison) (err error) {
+func (out *evaluateResult) addGateInputs(ctx context.Context, c *comparison) error {
 	level := c.a.Stage.CodeLevel()
 	if level < featurelevel.NewerModels {
 		return nil
@@ -138,6 +130,22 @@ func (out *evaluateResult) addGateInputs(ctx context.Context, c *comparison) (er
 	for name, m := range out.Baselines {
 		e.Baselines[name] = wire.Measures(m)
 	}
-	e.Update, err = c.findUpdate(ctx)
+	if c.production == nil {
+		return nil
+	}
+	old, err := readLineage(ctx, c.env.Blobs, c.a.Production)
+	if err != nil {
+		return fmt.Errorf("read the manifest of the model in production: %w", err)
+	}
+	changed, err := c.findChangedSettings(ctx, old)
+	if err != nil {
+		return err
+	}
+	if c.s.Gates.AcceptNewer && level >= featurelevel.ChangedSettings {
+		e.ChangedSettings = changed
+	}
+	if len(changed) == 0 {
+		e.Update, err = c.findUpdate(ctx, old)
+	}
 	return err
 }

@@ -1,6 +1,8 @@
 package evaluate
 
 import (
+	"encoding/json"
+	"slices"
 	"testing"
 
 	"cohort/coordinator/stagekind"
@@ -73,6 +75,44 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		}
 		if want := s.level == featurelevel.NewerModels; (e.Level != 0) != want || (len(e.Baselines) > 0) != want {
 			t.Errorf("%s: got the level %d and the baselines %v; want them set: %t", name, e.Level, e.Baselines, want)
+		}
+	}
+}
+
+func TestEvaluate_NamesTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, traintest.NewStudents(80))
+	inputs := map[string]string{"production": r.trial(1), "weights": r.trial(2)}
+	env := r.env(0)
+	env.Shards = newMaskedLog(r, "key", allStudents, func(n int) (int, int) { return 0, n })
+	set := traintest.Settings()
+	old := wire.ModelManifest{
+		Dataset: wire.ErasedFile, Window: set.Window, Split: set.Split, Spec: set.Model, Train: set.Train, MultiSkill: lake.First,
+	}
+	old.Split.TrainWindow = 1
+	for name, c := range map[string]struct {
+		level        int
+		acceptsNewer bool
+		want         []string
+	}{
+		"accept_newer":    {level: featurelevel.ChangedSettings, acceptsNewer: true, want: []string{"split.train_window", "data.multi_skill"}},
+		"without the key": {level: featurelevel.ChangedSettings},
+		"previous level":  {level: featurelevel.ChangedSettings - 1, acceptsNewer: true},
+	} {
+		a := r.evaluation(inputs)
+		a.Production = &wire.Lineage{Manifest: r.put(old)}
+		var settings wire.EvaluateSettings
+		err := json.Unmarshal(a.Stage.Settings, &settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		settings.Gates.AcceptNewer = c.acceptsNewer
+		a.Stage.Settings, err = json.Marshal(settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.runAt(env, stagekind.Evaluate, c.level, a).Evaluation.ChangedSettings; !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the changed settings %q, want %q", name, got, c.want)
 		}
 	}
 }
