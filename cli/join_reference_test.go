@@ -66,7 +66,7 @@ func drawStudent(random *rand.Rand, name string, start time.Time) joinedStudent 
 	for n := range random.IntN(12) {
 		r := sentRequest{plainAnswer: s.exported[random.IntN(len(s.exported))]}
 		newID := fmt.Sprint("new", n)
-		switch kind := random.IntN(8); {
+		switch kind := random.IntN(9); {
 		case kind == 0: // an exported answer, with the time of the application's clock
 			r.at = r.at.Add(time.Duration(random.IntN(800)-400) * time.Second)
 		case kind == 1: // an exported answer under another ID
@@ -88,6 +88,9 @@ func drawStudent(random *rand.Rand, name string, start time.Time) joinedStudent 
 			r.correct = !r.correct
 			s.requests = append(s.requests, r)
 			continue
+		case kind == 7: // an answer that the source has regraded since
+			r.correct = !r.correct
+			r.at = r.at.Add(time.Duration(random.IntN(800)-400) * time.Second)
 		}
 		r.untimed = random.IntN(3) == 0
 		if !used[r.id] {
@@ -160,12 +163,15 @@ func (f exportForm) span(a plainAnswer) (from, to time.Time) {
 	return a.at, a.at
 }
 
+// distance returns the time between an exported answer and an attempt.
+func (f exportForm) distance(exported, a plainAnswer) time.Duration {
+	from, to := f.span(exported)
+	return max(from.Sub(a.at), a.at.Sub(to), 0)
+}
+
 // nearest returns the index of the exported answer that an attempt cancels, or -1.
 func (f exportForm) nearest(exported []plainAnswer, taken map[int]bool, a plainAnswer) int {
-	distance := func(k int) time.Duration {
-		from, to := f.span(exported[k])
-		return max(from.Sub(a.at), a.at.Sub(to), 0)
-	}
+	distance := func(k int) time.Duration { return f.distance(exported[k], a) }
 	var candidates []int
 	for k, e := range exported {
 		if !taken[k] && e.item == a.item && (e.correct == a.correct || a.corrected) && distance(k) <= 5*time.Minute {
@@ -190,6 +196,13 @@ func (f exportForm) referenceHistory(s joinedStudent) (history []string) {
 		k := slices.IndexFunc(s.exported, func(e plainAnswer) bool {
 			return f.hasIDs && e.id == a.id && e.skill == a.skill && (e.correct == a.correct || a.corrected)
 		})
+		regraded := slices.IndexFunc(s.exported, func(e plainAnswer) bool {
+			return f.hasIDs && e.id == a.id && e.item == a.item && f.distance(e, a) <= 5*time.Minute
+		})
+		if k < 0 && regraded >= 0 {
+			taken[regraded] = true
+			continue
+		}
 		if k < 0 {
 			unmatched = append(unmatched, a)
 			answers = append(answers, a)

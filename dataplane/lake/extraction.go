@@ -91,6 +91,8 @@ type Extraction struct {
 
 	// The remaining fields require feature level 27.
 
+	// MatchesRegrades is the field of join.Export by which an exported file and the attempt log were joined.
+	MatchesRegrades bool `json:"matches_regrades,omitempty"`
 	// MoveRule is the rule that has decided Moved.
 	MoveRule MoveRule `json:"move_rule,omitempty"`
 	// Omitted counts the other records in Written that Dataset lacks.

@@ -82,6 +82,7 @@ func chooseFormat(q request, earlier, recorded *lake.Extraction) lake.Extraction
 		f.FoldsCorrections = recorded.FoldsCorrections
 		f.RevisedBy = recorded.RevisedBy
 		f.MoveRule = recorded.MoveRule
+		f.MatchesRegrades = recorded.MatchesRegrades
 		return f
 	}
 	readsOnlyAttempts := q.settings.Source.Kind == settings.Attempts && !hasHistory(q.settings.Source, q.a)
@@ -89,6 +90,7 @@ func chooseFormat(q request, earlier, recorded *lake.Extraction) lake.Extraction
 	if !readsOnlyAttempts && !readsCleaned(q.a) && !isUncorrected(parsingRules(f.Rules), columns) {
 		f.RevisedBy = revisionColumn(q.settings, q.levels)
 	}
+	f.MatchesRegrades = f.JoinsByIdentity && q.levels.matchedAttempts
 	f.MoveRule = moveRuleOf(columns, q.levels)
 	keepsExpired := earlier != nil && !readsCleaned(q.a) && q.settings.Source.KeepsExpiredAnswers()
 	f.DerivesConstants = f.KeepsRecords() && keepsExpired && overridesStoredDetails(earlier, columns)

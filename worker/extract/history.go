@@ -43,7 +43,7 @@ func (r *reading) readAndJoin(ctx context.Context, readLog func(*table.Reader) e
 		return task.Inputf("data.columns.time_zone: %v", err)
 	}
 	j := &r.history.joiner
-	*j = historyJoiner{zone: zone, course: c.course.Course, add: r.records.Add}
+	*j = historyJoiner{zone: zone, course: c.course.Course, matchesRegrades: c.format.MatchesRegrades, add: r.records.Add}
 
 	exported := c.newScratchEvents()
 	defer exported.Close()

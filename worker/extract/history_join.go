@@ -16,7 +16,9 @@ type historyJoiner struct {
 	zone   *time.Location
 	course string
 	add    func(dataplane.Event) error
-	marks  attemptMarks // of the log entry that is being read
+
+	matchesRegrades bool         // see join.Export
+	marks           attemptMarks // of the log entry that is being read
 
 	lastTime, lastOrder int64 // the highest values in the history file
 	isNumbered          bool  // the history file has sequence numbers instead of dates
@@ -119,7 +121,7 @@ func (j *historyJoiner) joinStudent(exported, logged []dataplane.Event) error {
 	for k := range folded {
 		attempts[k] = folded[k].Attempt
 	}
-	joined := join.Export{Rows: exported, Zone: j.zone}.Join(attempts)
+	joined := join.Export{Rows: exported, Zone: j.zone, MatchesRegrades: j.matchesRegrades}.Join(attempts)
 	j.dropped += int64(joined.Dropped)
 	if joined.Undecided > 0 {
 		j.undecided += int64(joined.Undecided)
