@@ -2,13 +2,13 @@ package lake_test
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 )
 
@@ -22,26 +22,26 @@ func TestDecide_MovesAnswersByTheDeclaredRule(t *testing.T) {
 		otherItem = "a 1 q s 5 1, a 1 r s 5 2"
 	)
 	for name, c := range map[string]struct {
-		rule            lake.MoveRule
+		rule            decision.MoveRule
 		records, want   string
 		refused, reused int64
 	}{
-		"whole account":   {rule: lake.MoveAccounts, records: merge, want: "b 1 q s 5 0, b 2 q s 6 0"},
-		"part of account": {rule: lake.MoveAccounts, records: team, want: "a 1 q s 5 0, a 2 q s 6 0, b 1 q s 5 0", refused: 1},
+		"whole account":   {rule: decision.MoveAccounts, records: merge, want: "b 1 q s 5 0, b 2 q s 6 0"},
+		"part of account": {rule: decision.MoveAccounts, records: team, want: "a 1 q s 5 0, a 2 q s 6 0, b 1 q s 5 0", refused: 1},
 		"two teams": {
-			rule: lake.MoveAccounts, records: team + ", c 2 q s 6 2", want: "a 1 q s 5 0, a 2 q s 6 0, b 1 q s 5 0, c 2 q s 6 0", refused: 2,
+			rule: decision.MoveAccounts, records: team + ", c 2 q s 6 2", want: "a 1 q s 5 0, a 2 q s 6 0, b 1 q s 5 0, c 2 q s 6 0", refused: 2,
 		},
 		"account with shared IDs": {
-			rule: lake.MoveAccounts, records: "a 1 q s 5 1, b 1 q s 5 2, c 2 q s 5 1, d 2 q s 6 1",
+			rule: decision.MoveAccounts, records: "a 1 q s 5 1, b 1 q s 5 2, c 2 q s 5 1, d 2 q s 6 1",
 			want: "a 1 q s 5 0, b 1 q s 5 0, c 2 q s 5 0, d 2 q s 6 0", refused: 1,
 		},
-		"undeclared item": {rule: lake.MoveAccounts, records: otherItem, want: "a 1 q s 5 0, a 1 r s 5 0", refused: 1},
-		"unique student":  {rule: lake.MoveRows, records: team, want: "a 2 q s 6 0, b 1 q s 5 0"},
-		"unique item":     {rule: lake.MoveRows, records: otherItem, want: "a 1 r s 5 0"},
-		"equal revisions": {rule: lake.MoveRows, records: "a 1 q s 5 1, b 1 r s 5 1", want: "a 1 q s 5 0, b 1 r s 5 0"},
-		"recreated table": {rule: lake.MoveRows, records: "a 1 q s 5 1, b 1 q s 6 2", want: "a 1 q s 5 0, b 1 q s 6 0", reused: 1},
-		"to a marker":     {rule: lake.MoveRows, records: "a 1 q s 5 1, a 2 q s 6 1, b 1 q excluded 5 2", want: "a 2 q s 6 0"},
-		"not unique":      {rule: lake.MoveNothing, records: merge, want: "a 1 q s 5 0, a 2 q s 6 0, b 1 q s 5 0, b 2 q s 6 0"},
+		"undeclared item": {rule: decision.MoveAccounts, records: otherItem, want: "a 1 q s 5 0, a 1 r s 5 0", refused: 1},
+		"unique student":  {rule: decision.MoveRows, records: team, want: "a 2 q s 6 0, b 1 q s 5 0"},
+		"unique item":     {rule: decision.MoveRows, records: otherItem, want: "a 1 r s 5 0"},
+		"equal revisions": {rule: decision.MoveRows, records: "a 1 q s 5 1, b 1 r s 5 1", want: "a 1 q s 5 0, b 1 r s 5 0"},
+		"recreated table": {rule: decision.MoveRows, records: "a 1 q s 5 1, b 1 q s 6 2", want: "a 1 q s 5 0, b 1 q s 6 0", reused: 1},
+		"to a marker":     {rule: decision.MoveRows, records: "a 1 q s 5 1, a 2 q s 6 1, b 1 q excluded 5 2", want: "a 2 q s 6 0"},
+		"not unique":      {rule: decision.MoveNothing, records: merge, want: "a 1 q s 5 0, a 2 q s 6 0, b 1 q s 5 0, b 2 q s 6 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := decide(t, c.records+otherStudents, c.rule, c.want+otherStudents)
@@ -56,11 +56,11 @@ func TestDecide_MovesAnswersByTheDeclaredRule(t *testing.T) {
 }
 
 // decide checks the answers that some records give.
-func decide(t *testing.T, text string, rule lake.MoveRule, want string) lake.Revised {
+func decide(t *testing.T, text string, rule decision.MoveRule, want string) lake.Revised {
 	t.Helper()
 	records := parseRecords(t, text)
 	records.Revises = true
-	r, err := records.Decide(t.Context(), t.TempDir(), lake.Policy{Moves: rule})
+	r, err := records.Decide(t.Context(), t.TempDir(), decision.Policy{Moves: rule})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,18 +73,18 @@ func decide(t *testing.T, text string, rule lake.MoveRule, want string) lake.Rev
 func TestDecide_LetsTheNewestRecordDecide(t *testing.T) {
 	for name, c := range map[string]struct {
 		records, want string
-		omitted       lake.Omitted
+		omitted       decision.Omitted
 	}{
-		"newer marker":       {records: "a 1 q s 5 1, a 1 q t 5 1, a 1 q excluded 5 2", omitted: lake.Omitted{Withdrawn: 1, Markers: 1}},
-		"late older record":  {records: "a 1 q excluded 5 2, a 1 q s 5 1", omitted: lake.Omitted{Withdrawn: 1, Markers: 1}},
-		"only a marker":      {records: "a 1 q excluded 5 2", omitted: lake.Omitted{Markers: 1}},
+		"newer marker":       {records: "a 1 q s 5 1, a 1 q t 5 1, a 1 q excluded 5 2", omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
+		"late older record":  {records: "a 1 q excluded 5 2, a 1 q s 5 1", omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
+		"only a marker":      {records: "a 1 q excluded 5 2", omitted: decision.Omitted{Markers: 1}},
 		"one skill excluded": {records: "a 1 q excluded 5 1, a 1 q s 5 1", want: ", a 1 q s 5 0"},
 		"graded again":       {records: "a 1 q s 5 1, a 1 q excluded 4 2, a 1 q t 7 3", want: ", a 1 q t 5 0"},
-		"hidden":             {records: "a 1 q s 5 1, a 1 q hidden 5 2", omitted: lake.Omitted{Hidden: 1}},
-		"one skill hidden":   {records: "a 1 q s 5 1, a 1 q hidden 5 1", want: ", a 1 q s 5 0", omitted: lake.Omitted{Hidden: 1}},
+		"hidden":             {records: "a 1 q s 5 1, a 1 q hidden 5 2", omitted: decision.Omitted{Hidden: 1}},
+		"one skill hidden":   {records: "a 1 q s 5 1, a 1 q hidden 5 1", want: ", a 1 q s 5 0", omitted: decision.Omitted{Hidden: 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := decide(t, "a 0 q s 1 1, "+c.records, lake.MoveAccounts, "a 0 q s 1 0"+c.want)
+			r := decide(t, "a 0 q s 1 1, "+c.records, decision.MoveAccounts, "a 0 q s 1 0"+c.want)
 			if r.Omitted != c.omitted {
 				t.Errorf("omitted = %+v, want %+v", r.Omitted, c.omitted)
 			}
@@ -93,11 +93,11 @@ func TestDecide_LetsTheNewestRecordDecide(t *testing.T) {
 }
 
 // storeExtraction stores an extraction whose answers follow from records.
-func storeExtraction(t *testing.T, b lake.Blobs, text string, rule lake.MoveRule) string {
+func storeExtraction(t *testing.T, b lake.Blobs, text string, rule decision.MoveRule) string {
 	t.Helper()
 	records := parseRecords(t, text)
 	records.Revises = true
-	r, err := records.Decide(t.Context(), t.TempDir(), lake.Policy{Moves: rule})
+	r, err := records.Decide(t.Context(), t.TempDir(), decision.Policy{Moves: rule})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func eraseFromExtraction(t *testing.T, b lake.Blobs, hash, student string) *lake
 
 func TestEraser_KeepsMovedAnswersWithdrawnFromTheFormerStudent(t *testing.T) {
 	const former = "a 1 q s 5 1, a 1 q t 5 1"
-	for _, rule := range []lake.MoveRule{lake.MoveAccounts, lake.MoveRows} {
+	for _, rule := range []decision.MoveRule{decision.MoveAccounts, decision.MoveRows} {
 		b := lake.NewMemory()
 		cleaned := eraseFromExtraction(t, b, storeExtraction(t, b, former+", b 1 q s 5 7"+otherStudents, rule), "b")
 		expectRecords(t, b, cleaned.Written, "a 1 q moved 5 7"+otherStudents)
@@ -140,7 +140,7 @@ func TestEraser_KeepsMovedAnswersWithdrawnFromTheFormerStudent(t *testing.T) {
 func TestEraser_LeavesTheAnswersOfTeamMates(t *testing.T) {
 	const mate = "a 1 q s 5 1, a 2 q s 6 1"
 	b := lake.NewMemory()
-	cleaned := eraseFromExtraction(t, b, storeExtraction(t, b, mate+", b 1 q s 5 7"+otherStudents, lake.MoveAccounts), "b")
+	cleaned := eraseFromExtraction(t, b, storeExtraction(t, b, mate+", b 1 q s 5 7"+otherStudents, decision.MoveAccounts), "b")
 	expectRecords(t, b, cleaned.Written, mate+otherStudents)
 }
 
@@ -148,7 +148,7 @@ func TestEraser_CoversHiddenAnswersAndMarkers(t *testing.T) {
 	records := []string{"a 1 q hidden 5 1", "b 2 q excluded 5 1", "c 3 q s 5 1"}
 	for k, student := range []string{"a", "b", "c"} {
 		b := lake.NewMemory()
-		cleaned := eraseFromExtraction(t, b, storeExtraction(t, b, records[0]+", "+records[1]+", "+records[2], lake.MoveRows), student)
+		cleaned := eraseFromExtraction(t, b, storeExtraction(t, b, records[0]+", "+records[1]+", "+records[2], decision.MoveRows), student)
 		others := slices.Delete(slices.Clone(records), k, k+1)
 		expectRecords(t, b, cleaned.Written, others[0]+", "+others[1])
 	}
@@ -157,7 +157,7 @@ func TestEraser_CoversHiddenAnswersAndMarkers(t *testing.T) {
 func TestReadCorrected_HasMovedAndWithdrawnAnswers(t *testing.T) {
 	const records = "a 1 q s 5 1, b 1 q s 5 2, a 2 q s 6 1, a 2 q excluded 6 2, a 3 q moved 7 1, a 4 q hidden 8 1, a 5 q excluded 9 1"
 	b := lake.NewMemory()
-	x, err := lake.ReadExtraction(t.Context(), b, storeExtraction(t, b, records, lake.MoveRows))
+	x, err := lake.ReadExtraction(t.Context(), b, storeExtraction(t, b, records, decision.MoveRows))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,15 +172,5 @@ func TestReadCorrected_HasMovedAndWithdrawnAnswers(t *testing.T) {
 	want := slices.Clone(earlier[3:])
 	if diff := cmp.Diff(want, corrected.Remove(earlier)); diff != "" {
 		t.Errorf("uncorrected answers (-want +got):\n%s", diff)
-	}
-}
-
-func TestScaleRevision_KeepsTheOrder(t *testing.T) {
-	ascending := []int64{lake.OldestRevision, -5e12, -1, 0, 1, 1_767_225_600, 4e12, 4e12 + 1, 1.8e15, 1.8e18, 1.8e18 + 1, math.MaxInt64}
-	for k := 1; k < len(ascending); k++ {
-		lower, higher := lake.ScaleRevision(ascending[k-1]), lake.ScaleRevision(ascending[k])
-		if lower >= higher {
-			t.Errorf("%d and %d become %d and %d, want ascending numbers", ascending[k-1], ascending[k], lower, higher)
-		}
 	}
 }

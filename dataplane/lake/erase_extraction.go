@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // Extraction stores a copy of an extraction without the erased students, and returns its hash. Later extractions can
@@ -34,7 +35,7 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 		return hash, err
 	}
 	if changed.Dataset == "" {
-		if x.Omitted == (Omitted{}) || changed.Written == "" {
+		if x.Omitted == (decision.Omitted{}) || changed.Written == "" {
 			return "", nil
 		}
 		if changed.Dataset, err = e.writeEmptyLike(ctx, changed.Written); err != nil { // the other students' hidden answers remain
@@ -90,7 +91,7 @@ func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) 
 	}
 	isMarked := map[studentAnswer]bool{}
 	changed.Written, err = e.rewriteAll(ctx, records, false, func(record *dataplane.Event) (stays bool) {
-		answer := studentAnswer{record.Student, MatchKey(record)}
+		answer := studentAnswer{record.Student, decision.MatchKey(record)}
 		revision, hasMoved := revisions[answer]
 		if !hasMoved {
 			return true
@@ -105,7 +106,7 @@ func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) 
 }
 
 // findMovesToErased returns the answers that have moved to an erased student, each with the revision that has moved it.
-func (e *Eraser) findMovesToErased(ctx context.Context, records *Manifest, rule MoveRule) (map[studentAnswer]int64, error) {
+func (e *Eraser) findMovesToErased(ctx context.Context, records *Manifest, rule decision.MoveRule) (map[studentAnswer]int64, error) {
 	owners := NewOwners("")
 	defer owners.Close()
 	owners.Rule = rule

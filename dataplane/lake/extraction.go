@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/settings"
 )
 
@@ -94,9 +95,9 @@ type Extraction struct {
 	// MatchesRegrades is the field of join.Export by which an exported file and the attempt log were joined.
 	MatchesRegrades bool `json:"matches_regrades,omitempty"`
 	// MoveRule is the rule that has decided Moved.
-	MoveRule MoveRule `json:"move_rule,omitempty"`
+	MoveRule decision.MoveRule `json:"move_rule,omitempty"`
 	// Omitted counts the other records in Written that Dataset lacks.
-	Omitted Omitted `json:"omitted,omitzero"`
+	Omitted decision.Omitted `json:"omitted,omitzero"`
 	// RetainsOmitted is like Retained > 0, but for records and markers that affect Dataset without being in it.
 	RetainsOmitted bool `json:"retains_omitted,omitempty"`
 	// DerivesConstants is true if only Dataset has FirstTry and Options, because Written keeps the values of an earlier column.
@@ -110,7 +111,7 @@ type Extraction struct {
 }
 
 // KeepsRecords reports whether the extraction has the format of feature level 27, with markers and scaled revisions.
-func (e *Extraction) KeepsRecords() bool { return e.MoveRule != MoveIfUnique }
+func (e *Extraction) KeepsRecords() bool { return e.MoveRule != decision.MoveIfUnique }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a
 // file without dates, because its event has a sequence number.

@@ -9,8 +9,12 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/table/value"
 )
+
+// Moves lists the answers that a newer record has given to another student or item.
+type Moves = decision.Moves
 
 // ownerBuckets is the number of groups of IDs, of which only one is in memory at a time.
 const ownerBuckets = 256
@@ -18,7 +22,7 @@ const ownerBuckets = 256
 // Owners compares the answers that share an ID, across all students. It is not safe for concurrent use.
 type Owners struct {
 	// Rule must be set before the first student is added.
-	Rule MoveRule
+	Rule decision.MoveRule
 
 	spill    *spill
 	seed     maphash.Seed // selects buckets, which do not affect the result
@@ -61,12 +65,12 @@ func (o *Owners) AddStudent(records []dataplane.Event) error {
 	student := uint64(len(o.students))
 	o.students = append(o.students, strings.Clone(records[0].Student))
 	o.answers = append(o.answers, 0)
-	markers := FindMarkers(records)
-	var counted answerCounter
+	markers := decision.FindMarkers(records)
+	var counted decision.AnswerCounter
 	for k := range records {
 		e := &records[k]
 		if !e.State.IsMarker() {
-			if markers.Withdraws(e) || counted.add(e) == 0 {
+			if markers.Withdraws(e) || counted.Add(e) == 0 {
 				continue
 			}
 			o.answers[student]++
@@ -118,7 +122,7 @@ func (o *Owners) FindMoves() (Moves, error) {
 		o.compareClaims(decodeClaims(records))
 	}
 	moves := Moves{From: map[string][]string{}, Keys: map[string][]dataplane.AnswerKey{}}
-	if o.Rule == MoveRows {
+	if o.Rule == decision.MoveRows {
 		moves.Reused = o.reused
 	}
 	hasMoved := o.newMoveTest()
@@ -128,20 +132,20 @@ func (o *Owners) FindMoves() (Moves, error) {
 		case !hasMoved(c):
 			moves.Refused += int64(boolToBit(!c.isHidden))
 			continue
-		case o.Rule == MoveIfUnique:
+		case o.Rule == decision.MoveIfUnique:
 			moves.From[student] = append(moves.From[student], c.key.ID)
 		default:
 			moves.Keys[student] = append(moves.Keys[student], c.key)
 		}
 		moves.Answers++
 	}
-	moves.sort()
+	moves.Sort()
 	return moves, nil
 }
 
 // FindStoredMoves adds all students of a dataset with revisions, and returns the result of FindMoves.
 func (o *Owners) FindStoredMoves(ctx context.Context, b Blobs, records *Manifest) (Moves, error) {
-	if o.Rule == MoveNothing {
+	if o.Rule == decision.MoveNothing {
 		return Moves{}, nil
 	}
 	for k := range records.Parts {
@@ -157,11 +161,11 @@ func (o *Owners) newMoveTest() func(outdatedClaim) bool {
 	// A class may answer the same items at the same times. But if its IDs count attempts, only the student with the
 	// most attempts has IDs that no other student has.
 	looksUnique := !o.isShared && len(o.soleOwners) >= 2
-	if o.Rule == MoveAccounts && looksUnique {
+	if o.Rule == decision.MoveAccounts && looksUnique {
 		isMerged := o.findMergedAccounts()
 		return func(c outdatedClaim) bool { return isMerged[c.student] }
 	}
-	movesAll := o.Rule == MoveRows || (o.Rule == MoveIfUnique && looksUnique)
+	movesAll := o.Rule == decision.MoveRows || (o.Rule == decision.MoveIfUnique && looksUnique)
 	return func(outdatedClaim) bool { return movesAll }
 }
 
@@ -206,7 +210,7 @@ func (o *Owners) compareID(claims []claim) {
 		o.soleOwners[first.student] = true
 	}
 	o.isShared = o.isShared || (!hasOneStudent && !hasOneAnswer)
-	if len(claims) == 1 || (o.Rule == MoveIfUnique && (hasOneStudent || !hasOneAnswer)) {
+	if len(claims) == 1 || (o.Rule == decision.MoveIfUnique && (hasOneStudent || !hasOneAnswer)) {
 		return
 	}
 	if hasSeveralTimes(claims) {

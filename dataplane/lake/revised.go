@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // Revised is the result of Events.Decide.
@@ -12,7 +13,7 @@ type Revised struct {
 	Events  *Events
 	Counts  RevisionCounts
 	Moves   Moves
-	Omitted Omitted
+	Omitted decision.Omitted
 	// Vacated counts the students whose answers have all moved to other students.
 	Vacated int64
 }
@@ -21,12 +22,12 @@ type Revised struct {
 //
 // Deprecated: Use Decide.
 func (e *Events) Revise(ctx context.Context, dir string) (r Revised, err error) {
-	return e.Decide(ctx, dir, Policy{})
+	return e.Decide(ctx, dir, decision.Policy{})
 }
 
-// Decide applies Policy.Decide to a collection of records. The result is an ordinary collection, whose dataset has no trace of the
+// Decide applies decision.Policy.Decide to a collection of records. The result is an ordinary collection, whose dataset has no trace of the
 // other records. It spills to dir.
-func (e *Events) Decide(ctx context.Context, dir string, p Policy) (r Revised, err error) {
+func (e *Events) Decide(ctx context.Context, dir string, p decision.Policy) (r Revised, err error) {
 	if r.Moves, err = e.findMoves(ctx, dir, p.Moves); err != nil {
 		return r, err
 	}
@@ -35,7 +36,7 @@ func (e *Events) Decide(ctx context.Context, dir string, p Policy) (r Revised, e
 	r.Counts, err = e.eachRevised(ctx, func(records []dataplane.Event) error {
 		answers, omitted := p.Decide(records, r.Moves)
 		r.Omitted.Add(omitted)
-		if len(answers) == 0 && omitted == (Omitted{}) {
+		if len(answers) == 0 && omitted == (decision.Omitted{}) {
 			r.Vacated++
 		}
 		for k := range answers {
@@ -51,8 +52,8 @@ func (e *Events) Decide(ctx context.Context, dir string, p Policy) (r Revised, e
 	return r, err
 }
 
-func (e *Events) findMoves(ctx context.Context, dir string, rule MoveRule) (Moves, error) {
-	if !e.Revises || rule == MoveNothing {
+func (e *Events) findMoves(ctx context.Context, dir string, rule decision.MoveRule) (Moves, error) {
+	if !e.Revises || rule == decision.MoveNothing {
 		return Moves{}, nil
 	}
 	owners := NewOwners(dir)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/table/value"
 )
 
@@ -178,7 +179,7 @@ func (m *recordMerger) countChange(newest, older []arrivedEvent) {
 	if isImmediate {
 		m.Revisions.Immediate++
 	}
-	if isImmediate && areSecondsApart(before[0].Updated, newest[0].Updated) {
+	if isImmediate && decision.AreSecondsApart(before[0].Updated, newest[0].Updated) {
 		oldSkills = append(oldSkills, skills...) // the records are probably the rows of one revision
 	}
 	if HasFewerSkills(skills, oldSkills) {

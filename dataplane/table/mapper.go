@@ -39,7 +39,7 @@ type Mapper struct {
 	CompactDates bool
 	// OptionalDetails lets a file lack the columns of first_try, options and updated, which a lake's older files may predate.
 	OptionalDetails bool
-	// KeepsRecords selects the rules of feature level 27 for data.columns.updated; see Reader.Mark and lake.ScaleRevision.
+	// KeepsRecords selects the rules of feature level 27 for data.columns.updated; see Reader.Mark and decision.ScaleRevision.
 	KeepsRecords bool
 	// HidesFiltered converts the rows that a filter excludes to events with the state dataplane.Hidden, instead of dropping them.
 	HidesFiltered bool

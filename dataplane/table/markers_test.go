@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
@@ -40,7 +41,7 @@ func TestReader_MarksOnlyExcludedRows(t *testing.T) {
 	t.Parallel()
 	const start = 1_767_225_600_000_000
 	marker := dataplane.Event{
-		Student: mask.New([]byte("key")).Mask("ann"), ID: "7", Item: "q", Time: start, Updated: lake.ScaleRevision(2), State: dataplane.Excluded,
+		Student: mask.New([]byte("key")).Mask("ann"), ID: "7", Item: "q", Time: start, Updated: decision.ScaleRevision(2), State: dataplane.Excluded,
 	}
 	for name, c := range map[string]struct {
 		row      string

@@ -3,7 +3,7 @@ package table
 import (
 	"strings"
 
-	"cohort/dataplane/lake"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/table/literal"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/timeparse"
@@ -14,7 +14,7 @@ func (m *Mapper) parseUpdated(s string) (int64, *schema.Fault) {
 	whole, ok := m.parseWholeUpdated(s)
 	switch {
 	case ok && m.KeepsRecords:
-		return lake.ScaleRevision(whole), nil
+		return decision.ScaleRevision(whole), nil
 	case ok:
 		return whole, nil
 	case !m.KeepsRecords:
@@ -24,7 +24,7 @@ func (m *Mapper) parseUpdated(s string) (int64, *schema.Fault) {
 		return revision, nil
 	}
 	at, fault := m.parseAmbiguousUpdated(s)
-	return lake.ScaleRevision(at), fault
+	return decision.ScaleRevision(at), fault
 }
 
 // parseWholeUpdated parses a whole number, or converts a time that has only one meaning to microseconds.
@@ -52,11 +52,11 @@ func (m *Mapper) parseDecimalUpdated(s string) (int64, bool) {
 	if !literal.IsNumber(s) || lacksDigits(s) {
 		return 0, false
 	}
-	if millionths, ok := literal.ParseDecimal(s, lake.RevisionDecimals); ok && lake.IsScalable(millionths) {
+	if millionths, ok := literal.ParseDecimal(s, decision.RevisionDecimals); ok && decision.IsScalable(millionths) {
 		return millionths, true
 	}
 	whole, ok := literal.ParseDecimal(s, 0)
-	return lake.ScaleRevision(whole), ok
+	return decision.ScaleRevision(whole), ok
 }
 
 // parseAmbiguousUpdated converts a date such as 12/1/2026 to microseconds. If no date of its column shows the order of day and

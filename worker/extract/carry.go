@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/value"
 )
 
-// carryRules selects the stored records that a reread keeps. It does not decide any answer: lake.Policy.Decide does that
+// carryRules selects the stored records that a reread keeps. It does not decide any answer: decision.Policy.Decide does that
 // afterwards, from these records and the source's.
 type carryRules struct {
 	hasRevisions   bool // see lake.Events.Revises
@@ -21,7 +22,7 @@ type carryRules struct {
 	movedRows      map[rowKey]bool // see findMovedRows
 }
 
-// answerRecords has a student's events with one lake.MatchKey.
+// answerRecords has a student's events with one decision.MatchKey.
 type answerRecords struct{ records, markers []dataplane.Event }
 
 // carried has the stored events of an answer that remain.
@@ -191,7 +192,7 @@ func (r carryRules) inScope(events []dataplane.Event) []dataplane.Event {
 
 // add counts what remains of an answer.
 func (counts *carriedOver) add(c carried, source answerRecords) {
-	markers := lake.FindMarkers(slices.Concat(c.markers, source.markers))
+	markers := decision.FindMarkers(slices.Concat(c.markers, source.markers))
 	isShown := func(e dataplane.Event) bool { return isVisible(e) && !markers.Withdraws(&e) }
 	shown := int64(0)
 	for _, e := range c.expired {
@@ -204,7 +205,7 @@ func (counts *carriedOver) add(c carried, source answerRecords) {
 	hasHidden := slices.ContainsFunc(c.backed, isHidden) || slices.ContainsFunc(c.expired, isHidden)
 	counts.hasOmitted = counts.hasOmitted || hasHidden || len(c.markers) > 0
 	if len(source.records) > 0 && shown == 0 { // a reproduction would read these records without the stored events
-		sourceMarkers := lake.FindMarkers(source.markers)
+		sourceMarkers := decision.FindMarkers(source.markers)
 		revives := slices.ContainsFunc(newestRevision(source.records), func(e dataplane.Event) bool {
 			return isVisible(e) && !sourceMarkers.Withdraws(&e) && (markers.Withdraws(&e) || len(c.expired) > 0)
 		})
@@ -216,7 +217,7 @@ func (counts *carriedOver) add(c carried, source answerRecords) {
 func groupByAnswer(events []dataplane.Event) (keys []dataplane.AnswerKey, answers map[dataplane.AnswerKey]answerRecords) {
 	answers = make(map[dataplane.AnswerKey]answerRecords, len(events))
 	for _, e := range events {
-		key := lake.MatchKey(&e)
+		key := decision.MatchKey(&e)
 		a, isKnown := answers[key]
 		if !isKnown {
 			keys = append(keys, key)

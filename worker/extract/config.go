@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
@@ -115,16 +116,16 @@ func revisionColumn(s wire.ExtractSettings, l levels) string {
 }
 
 // moveRuleOf returns the rule that data.columns.id_unique selects.
-func moveRuleOf(c settings.Columns, l levels) lake.MoveRule {
+func moveRuleOf(c settings.Columns, l levels) decision.MoveRule {
 	switch {
 	case !l.storedRecords:
-		return lake.MoveIfUnique
+		return decision.MoveIfUnique
 	case c.IDUnique == nil:
-		return lake.MoveAccounts
+		return decision.MoveAccounts
 	case *c.IDUnique:
-		return lake.MoveRows
+		return decision.MoveRows
 	}
-	return lake.MoveNothing
+	return decision.MoveNothing
 }
 
 // overridesStoredDetails reports whether a mapping has a constant for first_try or options, although stored records have the values
@@ -137,8 +138,8 @@ func overridesStoredDetails(stored *lake.Extraction, c settings.Columns) bool {
 }
 
 // policy returns the policy that decides the answers.
-func (c *config) policy() lake.Policy {
-	p := lake.Policy{Moves: c.format.MoveRule}
+func (c *config) policy() decision.Policy {
+	p := decision.Policy{Moves: c.format.MoveRule}
 	if c.format.DerivesConstants {
 		p.FirstTry = c.format.FirstTry
 		p.Options = c.format.Options

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/schema"
 	"cohort/worker/task"
 )
 
-// decided says how lake.Policy.Decide has derived a run's answers from its records.
+// decided says how decision.Policy.Decide has derived a run's answers from its records.
 type decided struct {
 	revisionFindings
 	written string      // see lake.Extraction.Written; empty if the records are the answers
@@ -59,7 +60,7 @@ func decideAnswers(ctx context.Context, c *config, rows *reading) (answers, erro
 }
 
 // decide returns the answers that a collection of all records gives. The caller must close both collections.
-func (in input) decide(ctx context.Context, records *lake.Events, p lake.Policy) (*lake.Events, revisionFindings, error) {
+func (in input) decide(ctx context.Context, records *lake.Events, p decision.Policy) (*lake.Events, revisionFindings, error) {
 	r, err := records.Decide(ctx, in.env.TempDir, p)
 	if err != nil {
 		return nil, revisionFindings{}, fmt.Errorf("decide the answers: %w", err)

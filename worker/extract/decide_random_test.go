@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/support/seedtest"
@@ -41,7 +42,7 @@ func decideRows(t *testing.T, rows []row, idUnique *bool, isHidden func(row) boo
 		}
 	}
 	columns := settings.Columns{IDUnique: idUnique}
-	answers, findings, err := input{}.decide(t.Context(), records, lake.Policy{Moves: moveRuleOf(columns, levels{storedRecords: true})})
+	answers, findings, err := input{}.decide(t.Context(), records, decision.Policy{Moves: moveRuleOf(columns, levels{storedRecords: true})})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
@@ -23,10 +24,10 @@ const (
 // revisionFindings is what the newer records have done to a run's answers.
 type revisionFindings struct {
 	lake.RevisionCounts
-	rule       lake.MoveRule
+	rule       decision.MoveRule
 	moves      lake.Moves
 	newlyMoved int64 // answers that had not moved in the extraction that an increment continues
-	omitted    lake.Omitted
+	omitted    decision.Omitted
 	vacated    int64 // see lake.Revised
 	events     int64 // that the run has read
 }
@@ -43,7 +44,7 @@ func (f revisionFindings) replacedEvents() []wire.LeftOut {
 }
 
 // omittedAnswers describes the stored answers that a dataset lacks.
-func omittedAnswers(o lake.Omitted) (all []wire.LeftOut) {
+func omittedAnswers(o decision.Omitted) (all []wire.LeftOut) {
 	if o.Withdrawn > 0 {
 		all = append(all, wire.LeftOut{Count: o.Withdrawn, What: leftAnswer, Reason: withdrawnReason})
 	}
@@ -63,15 +64,15 @@ func (f revisionFindings) warnings(c settings.Columns) (all []string) {
 			"the first try. To keep every try, set data.columns.id to '%s'. That edit cannot keep stored answers that the source no longer has",
 			f.Retried, c.ID+schema.JoinOperator+c.Time))
 	}
-	if f.rule == lake.MoveIfUnique {
+	if f.rule == decision.MoveIfUnique {
 		return append(all, f.warnOfGuessedMoves()...)
 	}
 	return append(all, warnOfMoves(f.rule, f.moves)...)
 }
 
 // warnOfMoves returns the warnings about answers that share an ID.
-func warnOfMoves(rule lake.MoveRule, moves lake.Moves) (all []string) {
-	if rule == lake.MoveAccounts && moves.Answers > 0 {
+func warnOfMoves(rule decision.MoveRule, moves lake.Moves) (all []string) {
+	if rule == decision.MoveAccounts && moves.Answers > 0 {
 		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because newer records give all their %d answers to another student, "+
 			"as after a merge of accounts. %s; false returns these answers", len(moves.Keys), moves.Answers, declareAdvice))
 	}

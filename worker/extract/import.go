@@ -7,7 +7,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/lake"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/table/schema"
 	"cohort/worker/task"
 )
@@ -45,7 +45,7 @@ func importFile(ctx context.Context, in input, at int64) (r wire.TaskResult, fil
 	events := file.records
 	var findings revisionFindings
 	if events.Revises {
-		if events, findings, err = in.decide(ctx, events, lake.Policy{Moves: moveRuleOf(in.s.Columns, in.levels)}); err != nil {
+		if events, findings, err = in.decide(ctx, events, decision.Policy{Moves: moveRuleOf(in.s.Columns, in.levels)}); err != nil {
 			return r, nil, err
 		}
 		defer events.Close()

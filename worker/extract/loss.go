@@ -8,6 +8,7 @@ import (
 	"reflect"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/worker/task"
@@ -100,7 +101,7 @@ func (e edit) newLossCheck(ctx context.Context, made *lake.Extraction) (c lossCh
 		ignoresStudents: stored.records.Mask != e.mask.Fingerprint() || old.Columns.Student != current.Columns.Student,
 		ignoresTimes:    old.Source.Kind == current.Source.Kind && !hasSameTimes(old.Columns, current.Columns),
 		matchesIDs:      e.start.base == e.a.Stored.Hash && e.start.mode != readOther,
-		mayMove:         hasNewerRecords && made.MoveRule != lake.MoveNothing,
+		mayMove:         hasNewerRecords && made.MoveRule != decision.MoveNothing,
 	}
 	return c, nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/source"
 	"cohort/dataplane/table"
@@ -86,7 +87,7 @@ func readPlanWithoutMarkers(ctx context.Context, src source.Source, plan *lake.P
 	emit := to.Emit
 	to.KeepsRecords = false
 	to.Emit = func(e dataplane.Event) error {
-		e.Updated = lake.ScaleRevision(e.Updated)
+		e.Updated = decision.ScaleRevision(e.Updated)
 		return emit(e)
 	}
 	err := readPlan(ctx, src, plan, to)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/source"
 	"cohort/dataplane/table"
@@ -41,8 +42,8 @@ func (r *reading) carryOver(ctx context.Context, src source.Source) (err error) 
 		hasRevisions: r.records.Revises, mayHaveExpired: r.plan.KeepsMissing, isTable: rowsMayChange(c.source, c.levels),
 		keepsRecords: c.keepsRecords, bounds: c.bounds, filters: newFilterEdit(c, r.earlier, r.reader.SelectsStored),
 	}
-	if rules.isTable && c.format.MoveRule != lake.MoveNothing {
-		if rules.movedRows, err = findMovedRows(pairs, lake.MatchKey, c.format.MoveRule == lake.MoveRows); err != nil {
+	if rules.isTable && c.format.MoveRule != decision.MoveNothing {
+		if rules.movedRows, err = findMovedRows(pairs, decision.MatchKey, c.format.MoveRule == decision.MoveRows); err != nil {
 			return err
 		}
 	}

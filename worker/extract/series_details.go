@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 )
 
@@ -40,11 +41,11 @@ func readStoredWithDetails(ctx context.Context, c *config, from *lake.Extraction
 func copyDetails(to, from []dataplane.Event) {
 	unmatched := map[dataplane.AnswerKey][]*dataplane.Event{}
 	for k := range from {
-		key := lake.MatchKey(&from[k])
+		key := decision.MatchKey(&from[k])
 		unmatched[key] = append(unmatched[key], &from[k])
 	}
 	for k := range to {
-		key := lake.MatchKey(&to[k])
+		key := decision.MatchKey(&to[k])
 		if matches := unmatched[key]; len(matches) > 0 {
 			to[k].FirstTry = matches[0].FirstTry
 			to[k].Options = matches[0].Options

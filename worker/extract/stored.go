@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/value"
@@ -23,7 +24,7 @@ type storedRules struct {
 	NotesSkills bool
 	// AsOldest is true if the records' revisions are unknown, or come from another column.
 	AsOldest bool
-	// ScalesRevisions is true if the revisions precede feature level 27; see lake.ScaleRevision.
+	// ScalesRevisions is true if the revisions precede feature level 27; see decision.ScaleRevision.
 	ScalesRevisions bool
 }
 
@@ -94,7 +95,7 @@ func (c *storedConverter) convertRecord(e *dataplane.Event) {
 	if c.rules.AsOldest {
 		e.Updated = lake.OldestRevision
 	} else if c.rules.ScalesRevisions {
-		e.Updated = lake.ScaleRevision(e.Updated)
+		e.Updated = decision.ScaleRevision(e.Updated)
 	}
 	if e.State.IsMarker() {
 		return

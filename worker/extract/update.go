@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/worker/task"
 	"cohort/worker/team"
@@ -17,7 +18,7 @@ import (
 type updateRequest struct {
 	Stored *lake.Manifest
 	Rules  *storedRules
-	Policy lake.Policy
+	Policy decision.Policy
 	Moves  lake.Moves
 	Layout *lake.Layout // see lake.PartUpdate
 
@@ -46,7 +47,7 @@ func (q *updateRequest) CloseBulk() {
 type updatedPart struct {
 	lake.UpdatedPart
 	Notes   storedNotes
-	Omitted lake.Omitted
+	Omitted decision.Omitted
 }
 
 // newUpdatePass returns the pass that computes an updateRequest.

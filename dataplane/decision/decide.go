@@ -1,4 +1,5 @@
-package lake
+// Package decision has the rules that turn a pipeline's stored records into its answers. See worker/extract/DESIGN.md.
+package decision
 
 import (
 	"cohort/dataplane"
@@ -28,7 +29,7 @@ func (o *Omitted) Add(other Omitted) {
 }
 
 // Decide returns a student's answers, given the student's stored records and the moves among all students. First reads, increments
-// and rereads all end with this function. The records must have only the newest revision of each answer (see Events.Revises), and
+// and rereads all end with this function. The records must have only the newest revision of each answer (see lake.Events.Revises), and
 // are overwritten.
 func (p Policy) Decide(records []dataplane.Event, moves Moves) (answers []dataplane.Event, omitted Omitted) {
 	answers, omitted = omitInvisible(moves.Remove(records))
@@ -50,17 +51,19 @@ func omitInvisible(records []dataplane.Event) (visible []dataplane.Event, omitte
 		return records, omitted
 	}
 	markers := FindMarkers(records)
-	var counted answerCounter
+	var counted AnswerCounter
 	visible = records[:0]
 	for _, e := range records {
 		switch {
 		case e.State.IsMarker():
 			omitted.Markers++
-			omitted.Withdrawn += int64(boolToBit(e.State == dataplane.Withdrawn))
+			if e.State == dataplane.Withdrawn {
+				omitted.Withdrawn++
+			}
 		case markers.Withdraws(&e):
-			omitted.Withdrawn += counted.add(&e)
+			omitted.Withdrawn += counted.Add(&e)
 		case e.State.IsHidden():
-			omitted.Hidden += counted.add(&e)
+			omitted.Hidden += counted.Add(&e)
 		default:
 			visible = append(visible, e)
 		}
@@ -115,17 +118,20 @@ func MatchKey(e *dataplane.Event) dataplane.AnswerKey {
 	return key
 }
 
-// answerCounter counts the answers in a student's events, which must be in canonical order.
-type answerCounter struct {
+// AnswerCounter counts the answers in a student's events, which must be in canonical order.
+type AnswerCounter struct {
 	last    dataplane.AnswerKey
 	hasLast bool
 }
 
-// add returns 1 if an event starts an answer, and otherwise 0.
-func (c *answerCounter) add(e *dataplane.Event) int64 {
+// Add returns 1 if an event starts an answer, and otherwise 0.
+func (c *AnswerCounter) Add(e *dataplane.Event) int64 {
 	key, isIdentified := e.AnswerKey()
 	isFurtherSkill := c.hasLast && key == c.last
 	c.last = key
 	c.hasLast = isIdentified
-	return int64(boolToBit(!isFurtherSkill))
+	if isFurtherSkill {
+		return 0
+	}
+	return 1
 }

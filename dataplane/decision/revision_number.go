@@ -1,4 +1,4 @@
-package lake
+package decision
 
 import "math"
 
@@ -14,7 +14,7 @@ const (
 // ScaleRevision converts a whole revision, as extractions below feature level 27 store it, to the current scale.
 func ScaleRevision(whole int64) int64 {
 	switch {
-	case whole == OldestRevision:
+	case whole == math.MinInt64: // lake.OldestRevision
 		return whole
 	case whole < 0:
 		return -ScaleRevision(-whole)
@@ -30,8 +30,8 @@ func IsScalable(millionths int64) bool {
 	return millionths >= -limit && millionths <= limit
 }
 
-// areSecondsApart reports whether two positive revisions are Unix times, in any unit, that differ by at most about three seconds.
-func areSecondsApart(earlier, later int64) bool {
+// AreSecondsApart reports whether two positive revisions are Unix times, in any unit, that differ by at most about three seconds.
+func AreSecondsApart(earlier, later int64) bool {
 	if !IsScalable(earlier) {
 		earlier -= revisionOffset
 		later -= revisionOffset

@@ -1,8 +1,9 @@
-package lake
+package decision
 
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"cohort/dataplane"
 )
@@ -54,8 +55,8 @@ func (m Moves) has(e dataplane.Event) bool {
 	return (hasID || hasKey) && !e.State.IsMarker()
 }
 
-// sort sorts the lists of all students.
-func (m Moves) sort() {
+// Sort sorts the lists of all students.
+func (m Moves) Sort() {
 	for _, ids := range m.From {
 		slices.Sort(ids)
 	}
@@ -66,4 +67,21 @@ func (m Moves) sort() {
 
 func compareKeys(a, b dataplane.AnswerKey) int {
 	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Item, b.Item), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Order, b.Order))
+}
+
+// AddWithdrawn adds the answers that a student's markers have withdrawn or replaced. Call Sort afterwards.
+func (m Moves) AddWithdrawn(records []dataplane.Event) {
+	markers := FindMarkers(records)
+	for k := range records {
+		e := &records[k]
+		replacesAnswer := e.State == dataplane.Withdrawn || e.State == dataplane.Moved
+		if !replacesAnswer && !markers.Withdraws(e) {
+			continue
+		}
+		key := MatchKey(e)
+		key.ID = strings.Clone(key.ID)
+		key.Item = strings.Clone(key.Item)
+		student := strings.Clone(e.Student)
+		m.Keys[student] = append(m.Keys[student], key)
+	}
 }
