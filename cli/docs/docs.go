@@ -27,17 +27,21 @@ func contents() (parts []string, topics [][]string) {
 			"data", "columns", "postgresql", "kafka", "datasets",
 			"features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
-			"operations", "retention", "capacity", "sizing", "memory", "backup", "upgrades", "older-upgrades", "early-upgrades",
-			"monitoring", "gpu-monitoring", "student-export", "erasure", "erasure-certificates", "bad-export", "corrections", "troubleshooting",
+			"operations", "retention", "capacity", "sizing", "memory", "backup", "upgrades", "upgrade-from-25",
+			"older-upgrades", "early-upgrades",
+			"monitoring", "gpu-monitoring", "student-export", "erasure", "erasure-certificates", "bad-export", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
-		{"histories", "stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security", "compatibility"},
+		{"stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security", "compatibility"},
 	}
 }
 
 // Aliases maps the former names of topics to their current names.
 func Aliases() map[string]string {
-	return map[string]string{"start": "quickstart", "page": "web-ui", "models": "deployment", "forgetting": "erasure", "how": "architecture"}
+	return map[string]string{
+		"start": "quickstart", "page": "web-ui", "models": "deployment", "forgetting": "erasure", "how": "architecture",
+		"corrections": "stored-answers", "histories": "stored-answers",
+	}
 }
 
 // Pages returns all pages in reading order. Pages that the table of contents lacks come last.

@@ -145,13 +145,13 @@ const (
 	// exported answers are then missing or outdated. It does not fire if neither the job nor the coordinator sets a key.
 	//
 	// Use the same `mask.key` in all job files and coordinator configurations. Run each changed job, and restart each changed
-	// coordinator. See `cohort docs histories`.
+	// coordinator. See `cohort docs operations`.
 	WhenMaskKey = "mask-key"
 	// WhenHistoriesStale fires when newer answers have not reached the students' histories of a deployed model for two regular
 	// runs, and no other alert says why.
 	//
 	// Read the row `newer data` of `cohort model show MODEL`. After renaming a pipeline, delete the old schedule. See
-	// `cohort docs histories`.
+	// `cohort docs students`.
 	WhenHistoriesStale = "histories-stale"
 )
 

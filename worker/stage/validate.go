@@ -160,7 +160,7 @@ func (v *validation) gateError(report *quality.Report, job string) error {
 		text += ". If these rows are other events, such as logins, select the answers with data.filter, as in [{column: type, keep: [answer]}]"
 	}
 	if v.a.Stage.CodeLevel() >= featurelevel.ChangingCourses && report.FailedDrift() {
-		text += `. Fix the source or correct the attempts (see "cohort docs monitoring" and "cohort docs corrections")`
+		text += `. Fix the source or correct the attempts (see "cohort docs monitoring" and "cohort docs stored-answers")`
 		text += fmt.Sprintf(`, or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
 	}
 	return &GateError{text}

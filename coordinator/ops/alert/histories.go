@@ -27,7 +27,7 @@ func findStaleHistories(in Input, known map[string][]problem, add func(string, p
 		add(jobfile.WhenHistoriesStale, problem{
 			key: d.Model, labels: map[string]string{"model": d.Model},
 			text: fmt.Sprintf("new answers do not reach the students' histories of model %s: %s", d.Model, shortenLine(waiting.Reason)),
-			todo: fmt.Sprintf(`Check the feeding pipeline with "cohort model show %s". See "cohort docs histories"`, d.Model),
+			todo: fmt.Sprintf(`Check the feeding pipeline with "cohort model show %s". See "cohort docs students"`, d.Model),
 		})
 	}
 }
