@@ -67,7 +67,7 @@ func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	}
 	env.Logger.Info("reproduced", "model", m.Model, "dataset", same.Dataset, "weights_sha256", same.Weights)
 	r.Outputs = map[string]string{}
-	r.Result, err = encodeResult("reproduced", same)
+	r.Result, err = task.EncodeResult("reproduced", same)
 	return r, err
 }
 

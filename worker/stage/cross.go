@@ -14,7 +14,7 @@ import (
 
 // runCross collects the results of the folds of a cross-validation.
 func runCross(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	set, err := settingsOf[wire.CrossSettings](a.Stage)
+	set, err := task.Settings[wire.CrossSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}
@@ -32,7 +32,7 @@ func runCross(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	for k := 1; k <= set.Folds; k++ {
 		fold, ok := folds[jobfile.FoldStage(k)]
 		if !ok {
-			return r, inputf("cross_validate: fold %d of %d is missing", k, set.Folds)
+			return r, task.Inputf("cross_validate: fold %d of %d is missing", k, set.Folds)
 		}
 		auc = append(auc, fold.Test.AUC)
 	}
@@ -47,7 +47,7 @@ func runCross(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		return r, fmt.Errorf("store folds: %w", err)
 	}
 	r.Outputs = map[string]string{"cross": hash}
-	r.Result, err = encodeResult("cross", spread)
+	r.Result, err = task.EncodeResult("cross", spread)
 	return r, err
 }
 

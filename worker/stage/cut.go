@@ -24,7 +24,7 @@ func findCut(ctx context.Context, env task.Env, dataset string, split *wire.Spli
 	cut, err := lake.FindCut(ctx, env.Blobs, dataset, span, split.Time.Fraction)
 	switch {
 	case errors.Is(err, lake.ErrNoClock):
-		return nil, inputf("split.test is a duration, but the answers' times are sequence numbers, not dates: " +
+		return nil, task.Inputf("split.test is a duration, but the answers' times are sequence numbers, not dates: " +
 			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
 	case errors.Is(err, lake.ErrNothingBefore) && span > 0:
 		return nil, emptySplitf("split.test leaves no answers for training, because all answers are within %g days of the newest answer: "+
@@ -44,7 +44,7 @@ func cutAtDate(ctx context.Context, env task.Env, dataset string, from int64) (*
 	cut, err := lake.CutBefore(ctx, env.Blobs, dataset, from)
 	switch {
 	case errors.Is(err, lake.ErrNoClock):
-		return nil, inputf("split.test is a date, but the answers' times are sequence numbers, not dates: " +
+		return nil, task.Inputf("split.test is a date, but the answers' times are sequence numbers, not dates: " +
 			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
 	case errors.Is(err, lake.ErrNothingBefore):
 		return nil, emptySplitf("split.test leaves no answers for training, because no answer is before %s: set a later date", date)
@@ -64,4 +64,4 @@ func emptySplitf(format string, args ...any) error {
 }
 
 func (e *emptySplitError) Error() string { return e.Unwrap().Error() }
-func (e *emptySplitError) Unwrap() error { return inputf("%s", e.text) }
+func (e *emptySplitError) Unwrap() error { return task.Inputf("%s", e.text) }

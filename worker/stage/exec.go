@@ -21,7 +21,7 @@ const maxCommand = 200
 // runExec runs a command in a new directory that contains the inputs, and stores the output files that the command
 // creates there. The command's stdout and stderr become the task's log. If ctx ends, runExec returns its cause.
 func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	s, err := settingsOf[wire.ExecSettings](a.Stage)
+	s, err := task.Settings[wire.ExecSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}

@@ -9,6 +9,8 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+
+	"cohort/worker/task"
 )
 
 // CheckExec validates a worker's allowlist of programs. An entry is a name, which is looked up in the worker's PATH, or
@@ -32,14 +34,14 @@ func CheckExec(list []string) error {
 // because a job's files are data and never programs.
 func findAllowed(list, command []string) (program string, err error) {
 	if len(command) == 0 || command[0] == "" {
-		return "", inputf("exec: no command is given")
+		return "", task.Inputf("exec: no command is given")
 	}
 	name := command[0]
 	if len(list) == 0 {
-		return "", inputf("exec: cannot run %q, because this worker allows no commands: list the allowed programs in its "+
+		return "", task.Inputf("exec: cannot run %q, because this worker allows no commands: list the allowed programs in its "+
 			"configuration file as exec: [NAME, /PATH/*]", name)
 	}
-	refused := inputf("exec: program %q is not allowed on this worker; allowed: %s", name, strings.Join(list, ", "))
+	refused := task.Inputf("exec: program %q is not allowed on this worker; allowed: %s", name, strings.Join(list, ", "))
 	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
 		return "", refused
 	}

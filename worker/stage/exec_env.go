@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/storage/secret"
+	"cohort/worker/task"
 )
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
@@ -17,9 +18,9 @@ func resolveVariables(declared []string) (vars []string, secrets [][]byte, err e
 		name, value, ok := strings.Cut(v, "=")
 		switch {
 		case !ok || !variableName.MatchString(name):
-			return nil, nil, inputf("exec.env: expected NAME=VALUE, where NAME has only letters, digits and underscores")
+			return nil, nil, task.Inputf("exec.env: expected NAME=VALUE, where NAME has only letters, digits and underscores")
 		case isReserved(name):
-			return nil, nil, inputf("exec.env: %s is reserved: the worker sets it", name)
+			return nil, nil, task.Inputf("exec.env: %s is reserved: the worker sets it", name)
 		}
 		if strings.HasPrefix(value, "env:") || strings.HasPrefix(value, "file:") || secret.IsReference(value) {
 			if value, err = secret.Resolve(value, "worker"); err != nil {
@@ -28,7 +29,7 @@ func resolveVariables(declared []string) (vars []string, secrets [][]byte, err e
 			secrets = append(secrets, secretLines([]byte(value))...)
 		}
 		if strings.ContainsRune(value, 0) {
-			return nil, nil, inputf("exec.env: %s contains a zero byte", name)
+			return nil, nil, task.Inputf("exec.env: %s contains a zero byte", name)
 		}
 		vars = append(vars, name+"="+value)
 	}

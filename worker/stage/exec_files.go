@@ -115,7 +115,7 @@ func (w *workDir) writeFile(name string, write func(io.Writer) error) (err error
 // checkInput returns an error unless an input has a valid name and content.
 func checkInput(name, hash string) error {
 	if !lake.ValidHash(hash) {
-		return inputf("exec: input %s refers to an output that the upstream stage did not produce", name)
+		return task.Inputf("exec: input %s refers to an output that the upstream stage did not produce", name)
 	}
 	return checkFile(name)
 }
@@ -123,7 +123,7 @@ func checkInput(name, hash string) error {
 // checkFile returns an error unless name is a relative path inside the stage's directory.
 func checkFile(name string) error {
 	if !jobfile.LocalFile(name) {
-		return inputf("exec: %q is not a relative path inside the stage's directory", name)
+		return task.Inputf("exec: %q is not a relative path inside the stage's directory", name)
 	}
 	return nil
 }

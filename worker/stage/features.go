@@ -51,7 +51,7 @@ type featureBuilder struct {
 
 // runFeatures computes the features of a dataset's students, skills and items, from the events before the cutoff time.
 func runFeatures(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	s, err := settingsOf[wire.FeaturesSettings](a.Stage)
+	s, err := task.Settings[wire.FeaturesSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}
@@ -88,7 +88,7 @@ func runFeatures(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	out.SplitCut = cut
 	r.Outputs = map[string]string{"features": id}
 	r.Features = &wire.FeatureSet{ID: id, Name: s.Name, Dataset: f.set.Dataset, Cut: s.Cut, Students: out.Students, Items: out.Items}
-	r.Result, err = encodeResult("features", out)
+	r.Result, err = task.EncodeResult("features", out)
 	env.Logger.Info("features made", "events", out.Events, "students", out.Students, "kept", out.Kept, "items", out.Items,
 		"clock", out.Clock, "fit_iterations", out.Fit.Iterations, "fit_converged", out.Fit.Converged, "features", id)
 	return r, err
@@ -127,12 +127,12 @@ func settingsFrom(spec jobfile.FeaturesSpec) (feature.Settings, error) {
 	if spec.Gap != "" {
 		gap, err := duration.Parse(spec.Gap)
 		if err != nil {
-			return settings, inputf("features.gap is %q; expected a duration such as 30m", spec.Gap)
+			return settings, task.Inputf("features.gap is %q; expected a duration such as 30m", spec.Gap)
 		}
 		settings.Gap = gap.Microseconds()
 	}
 	if err := settings.Validate(); err != nil {
-		return settings, inputf("features: %v", err)
+		return settings, task.Inputf("features: %v", err)
 	}
 	return settings, nil
 }

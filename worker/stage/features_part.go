@@ -12,6 +12,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dkt/feature"
 	"cohort/dkt/sequence"
+	"cohort/worker/task"
 	"cohort/worker/team"
 )
 
@@ -63,7 +64,7 @@ func (f *featureBuilder) mergeParts(parts []featurePart) error {
 		example = cmp.Or(p.example, example)
 	}
 	if unknown > 0 {
-		return inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s", unknown,
+		return task.Inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s", unknown,
 			f.set.Students, example)
 	}
 	return nil

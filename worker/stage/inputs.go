@@ -21,7 +21,7 @@ func addInputs(
 	ctx context.Context, env task.Env, in map[string]string, s wire.ShardSettings, a *lake.Answers,
 ) (*dataplane.Inputs, error) {
 	if s.Split == nil {
-		return nil, inputf("settings: inputs %v need a split, because their encoding is fitted on the training students only", s.Inputs)
+		return nil, task.Inputf("settings: inputs %v need a split, because their encoding is fitted on the training students only", s.Inputs)
 	}
 	env.Progress(wire.Progress{Message: "fitting the model's inputs"})
 	o := input.DefaultOptions()
@@ -32,7 +32,7 @@ func addInputs(
 	}
 	f, err := input.Add(input.Answers{Items: a.Items, Students: a.Students}, len(a.Skills), o)
 	if missing, ok := errors.AsType[*input.MissingError](err); ok {
-		return nil, inputf("%v", missing)
+		return nil, task.Inputf("%v", missing)
 	}
 	if err != nil {
 		return nil, err

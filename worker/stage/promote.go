@@ -25,7 +25,7 @@ type promoteResult struct {
 // runPromote asks the coordinator to promote a version to production. The stage succeeds without a promotion if the
 // candidate is merely no better than the other models, was rolled back earlier, is postponed, or cannot be served by replicas.
 func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	s, err := settingsOf[wire.PromoteSettings](a.Stage)
+	s, err := task.Settings[wire.PromoteSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}

@@ -35,7 +35,7 @@ func promoteStarter(ctx context.Context, env task.Env, a wire.Assignment, s wire
 			return r, nil
 		}
 		if refused.Code == wire.CodePostponed {
-			r.Result, err = encodeResult("warnings", []string{"the new starter is not promoted: " + refused.Message})
+			r.Result, err = task.EncodeResult("warnings", []string{"the new starter is not promoted: " + refused.Message})
 			return r, err
 		}
 		if refused.Code == wire.CodeInvalid { // a retry would be rejected too
@@ -45,7 +45,7 @@ func promoteStarter(ctx context.Context, env task.Env, a wire.Assignment, s wire
 	if err != nil {
 		return r, err
 	}
-	r.Result, err = encodeResult("starter", wire.StarterStatus{Model: s.Name, Version: version.Version, Promoted: !inPlace})
+	r.Result, err = task.EncodeResult("starter", wire.StarterStatus{Model: s.Name, Version: version.Version, Promoted: !inPlace})
 	return r, err
 }
 

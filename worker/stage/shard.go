@@ -35,7 +35,7 @@ type shardResult struct {
 // runShard writes a dataset as shards, the form in which training tasks read it, and publishes them on the NATS stream.
 // With a split by time, the shards hold only the answers before the cutoff time.
 func runShard(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
-	s, err := settingsOf[wire.ShardSettings](a.Stage)
+	s, err := task.Settings[wire.ShardSettings](a.Stage)
 	if err != nil {
 		return wire.TaskResult{}, err
 	}
@@ -65,7 +65,7 @@ func (w *shardWriter) lead(ctx context.Context, l *team.Leader) (r wire.TaskResu
 		env.Logger.Warn("shards not published: workers read the lake", "error", err)
 	}
 	r.Outputs = map[string]string{"shards": id}
-	r.Result, err = encodeResult("data", shardResult{set.Students, set.Answers, len(set.Skills), len(set.Shards)})
+	r.Result, err = task.EncodeResult("data", shardResult{set.Students, set.Answers, len(set.Skills), len(set.Shards)})
 	env.Logger.Info("sharded", "answers", set.Answers, "students", set.Students, "skills", len(set.Skills),
 		"shards", len(set.Shards))
 	return r, err

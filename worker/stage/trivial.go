@@ -11,7 +11,7 @@ import (
 
 // runNoop does nothing. For tests, the settings can make its first attempts fail.
 func runNoop(_ context.Context, _ task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	s, err := settingsOf[stagekind.NoopSettings](a.Stage)
+	s, err := task.Settings[stagekind.NoopSettings](a.Stage)
 	if err == nil && a.Task.Attempt <= s.FailAttempts {
 		err = fmt.Errorf("attempt %d fails on purpose, as the stage's settings request", a.Task.Attempt)
 	}

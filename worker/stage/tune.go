@@ -17,13 +17,13 @@ import (
 
 // runTune collects the results of a study's trials, and stores the best trial's settings.
 func runTune(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	set, err := settingsOf[wire.TuneSettings](a.Stage)
+	set, err := task.Settings[wire.TuneSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}
 	study := placement.Study(set)
 	if err := study.Check(); err != nil {
-		return r, inputf("tune: %v", err)
+		return r, task.Inputf("tune: %v", err)
 	}
 	env.Progress(wire.Progress{Message: "gathering trials"})
 	trials, err := readJSONInputs[wire.Trial](ctx, env, a.Stage.Inputs)
@@ -44,7 +44,7 @@ func runTune(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 		return r, fmt.Errorf("store best settings: %w", err)
 	}
 	r.Outputs = map[string]string{"best": hash}
-	r.Result, err = encodeResult("tune", result)
+	r.Result, err = task.EncodeResult("tune", result)
 	return r, err
 }
 
@@ -72,12 +72,12 @@ func tunedResult(study tune.Study, trials map[string]wire.Trial) (result wire.Tu
 			}
 		}
 		if len(failed) == before {
-			return result, inputf("tune: the trials do not belong to this study")
+			return result, task.Inputf("tune: the trials do not belong to this study")
 		}
 	}
 	number, value, ok := study.Best(results)
 	if !ok {
-		return result, inputf(`tune: all of the study's %d trials failed; "tune trials" shows why, and "job retry --from tune" runs them again`, len(failed))
+		return result, task.Inputf(`tune: all of the study's %d trials failed; "tune trials" shows why, and "job retry --from tune" runs them again`, len(failed))
 	}
 	result.Number = number
 	result.Value = value
@@ -98,7 +98,7 @@ func readJSONInputs[T any](ctx context.Context, env task.Env, in map[string]stri
 		}
 		var v T
 		if err := json.Unmarshal(text, &v); err != nil {
-			return nil, inputf("%s: %v", name, err)
+			return nil, task.Inputf("%s: %v", name, err)
 		}
 		all[name] = v
 	}

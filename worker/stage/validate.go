@@ -81,7 +81,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (wire.Tas
 
 func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *validator, err error) {
 	v = &validator{env: env, a: a}
-	if v.s, err = settingsOf[wire.ValidateSettings](a.Stage); err != nil {
+	if v.s, err = task.Settings[wire.ValidateSettings](a.Stage); err != nil {
 		return nil, err
 	}
 	if v.extraction, err = lake.ReadExtraction(ctx, env.Blobs, a.Stage.Inputs["extraction"]); err != nil {
@@ -144,7 +144,7 @@ func (v *validation) run(ctx context.Context) (r wire.TaskResult, err error) {
 			return r, err
 		}
 	}
-	if r.Result, err = encodeResult("validation", found); err != nil {
+	if r.Result, err = task.EncodeResult("validation", found); err != nil {
 		return r, err
 	}
 	return r, v.gateError(report, a.Stage.Job)
@@ -224,7 +224,7 @@ func (v *validation) checkEvents(ctx context.Context) (*quality.Report, *quality
 		dated += p.Dated
 	}
 	if err := v.bounds.Check(events, dated); err != nil {
-		return nil, nil, inputf("data.columns.time: column %s: %v", v.s.Columns.Time, err)
+		return nil, nil, task.Inputf("data.columns.time: column %s: %v", v.s.Columns.Time, err)
 	}
 	report, profile, err := v.check.FinishWith(func(b *quality.Bootstrap) ([]quality.Replicate, error) { return v.resample(ctx, b) })
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/worker/loss"
+	"cohort/worker/task"
 )
 
 // checkRequest asks for the check of the extracted dataset's parts.
@@ -37,7 +38,7 @@ type checkedPart struct {
 func (v *validator) checkPart(ctx context.Context, q *checkRequest, k int) (p checkedPart, err error) {
 	check, err := quality.NewPartCheck(q.Input)
 	if err != nil {
-		return p, inputf("%v", err)
+		return p, task.Inputf("%v", err)
 	}
 	accepted := q.Accepted.OpenPart(ctx, v.env.Blobs, k)
 	defer accepted.Close()
@@ -141,7 +142,7 @@ func (v *validation) runChecks(ctx context.Context, q *checkRequest, isSelected 
 
 func (v *validation) mergeChecks(in quality.Input) (err error) {
 	if v.check, err = quality.New(in); err != nil {
-		return inputf("%v", err)
+		return task.Inputf("%v", err)
 	}
 	for k, p := range v.parts {
 		if err := v.check.Merge(p.Summary); err != nil {

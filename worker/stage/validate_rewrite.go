@@ -11,6 +11,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
+	"cohort/worker/task"
 )
 
 // rewriteRequest asks for parts of the extracted dataset without their quarantined, excluded and out-of-bounds events.
@@ -27,7 +28,7 @@ type rewrittenPart struct {
 func (v *validator) rewritePart(ctx context.Context, q *rewriteRequest, k int) (p rewrittenPart, err error) {
 	filter, err := quality.NewFilter(v.runTime(), v.s.Spec, q.IsClock)
 	if err != nil {
-		return p, inputf("%v", err)
+		return p, task.Inputf("%v", err)
 	}
 	revise := func(events []dataplane.Event) []dataplane.Event {
 		events = slices.DeleteFunc(events, func(e dataplane.Event) bool { return v.leavesOut(&e) })
