@@ -24,7 +24,12 @@ func (c eventColumns) numbers() (names []string) {
 		name string
 		is   bool
 	}{
-		{"elapsed", c.elapsed}, {"order", c.order}, {"rank", c.rank}, {"options", c.options}, {"first_try", c.firstTry}, {"updated", c.updated},
+		{"elapsed", c.elapsed},
+		{"order", c.order},
+		{"rank", c.rank},
+		{"options", c.options},
+		{"first_try", c.firstTry},
+		{"updated", c.updated},
 		{"state", c.state},
 	} {
 		if f.is {

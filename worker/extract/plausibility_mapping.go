@@ -34,8 +34,12 @@ func warnOfUnmaskedStudent(c settings.Columns) string {
 		key         string
 		expressions []string
 	}{
-		{"id", []string{c.ID}}, {"item", []string{c.Item}}, {"skill", []string{c.Skill}},
-		{"skill_name", []string{c.SkillName}}, {"together", []string{c.Together}}, {"groups", c.Groups},
+		{"id", []string{c.ID}},
+		{"item", []string{c.Item}},
+		{"skill", []string{c.Skill}},
+		{"skill_name", []string{c.SkillName}},
+		{"together", []string{c.Together}},
+		{"groups", c.Groups},
 	}
 	var keys []string
 	for _, field := range stored {
