@@ -35,6 +35,9 @@ type Job struct {
 	DeployIndex uint64 `json:"deploy_index,omitempty"`
 	// Role is empty for a job that a schedule or the cluster has started, and below feature level 25.
 	Role RunRole `json:"role,omitempty"`
+	// RegularData is true for an experiment that overrides no key under source, data or mask, and so continues and replaces its
+	// pipeline's stored answers. It requires feature level 27.
+	RegularData bool `json:"regular_data,omitempty"`
 	// Reading orders the datasets of a pipeline's runs. It is absent below feature level 25.
 	Reading Reading `json:"reading,omitzero"`
 	// Submitted and Ended are Unix milliseconds on the leader's clock. Ended is 0 until the job ends.
@@ -101,6 +104,8 @@ type Stage struct {
 	TrainingSkip *TrainingSkip `json:"training_skip,omitempty"`
 	// Facts is set only for a register stage, from feature level 26.
 	Facts *RunFacts `json:"facts,omitempty"`
+	// Answers is set only for an extract stage that reads a source, from feature level 27.
+	Answers *AnswerUse `json:"answers,omitempty"`
 	// Loss is a completed validation's count of lost answers, from feature level 26.
 	Loss *CountedLoss `json:"loss,omitempty"`
 
@@ -153,6 +158,12 @@ type LatestResult struct {
 	Stage   string            `json:"stage"`
 	// Shared is true if another pipeline has the answers that regular runs have stored in this extraction. It requires feature level 26.
 	Shared bool `json:"shared,omitempty"`
+	// Settings are the ExtractSettings of stored answers. This field and the next two require feature level 27.
+	Settings json.RawMessage `json:"settings,omitempty"`
+	// SubmitIndex is Reading.SubmitIndex of the run that last stored the answers.
+	SubmitIndex uint64 `json:"submit_index,omitempty"`
+	// OmittedJob stored newer answers with other settings before the upgrade. The next run that stores reports it, and clears it.
+	OmittedJob string `json:"omitted_job,omitempty"`
 	Meta
 }
 

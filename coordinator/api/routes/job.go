@@ -161,10 +161,11 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 		return wire.SubmitReply{}, err
 	}
 	spec := s.Spec
+	role := run.State.RoleOf(&q, &spec)
 	return a.proposeForID(r, wire.CmdSubmitJob, wire.SubmitJob{
 		Job: wire.Job{
 			ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
-			Spec: s.Text, SpecHash: s.Hash(), Role: run.State.RoleOf(&q, &spec),
+			Spec: s.Text, SpecHash: s.Hash(), Role: role, RegularData: run.State.HasRegularData(&q, role),
 		},
 		Stages: s.Stages,
 		Deploy: a.deploySettings(r.Context(), spec, q),

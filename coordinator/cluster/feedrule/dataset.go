@@ -1,7 +1,8 @@
-// Package feedrule decides which pipeline feeds a model, and which dataset is current. Its rules are functions of plain data,
-// which package state collects. Raft's Apply calls them, so changing a result requires a feature level.
+// Package feedrule decides which pipeline feeds a model, and which dataset is current, and which stored answers a run continues.
+// Its rules are functions of plain data, which package state collects. Raft's Apply calls them, so changing a result requires a
+// feature level.
 //
-// See "The current dataset" in coordinator/serving/DESIGN.md.
+// See "The current dataset" in coordinator/serving/DESIGN.md, and "Stored answers" in coordinator/cluster/state/DESIGN.md.
 package feedrule
 
 import (

@@ -9,7 +9,12 @@ const clockShift = 2 * 60 * 60 * 1000
 // IsRenamed reports whether a run is from another pipeline than a run of the feeding pipeline, but has its model, course,
 // source, columns and mask key.
 func IsRenamed(run, feeder wire.RunFacts) bool {
-	return run.Pipeline != feeder.Pipeline && run.Model == feeder.Model && run.Course == feeder.Course && run.Source == feeder.Source
+	return ServesSameCourse(run, feeder) && run.Source == feeder.Source
+}
+
+// ServesSameCourse reports whether a run is from another pipeline than a run of the feeding pipeline, but has its model and course.
+func ServesSameCourse(run, feeder wire.RunFacts) bool {
+	return run.Pipeline != feeder.Pipeline && run.Model == feeder.Model && run.Course == feeder.Course
 }
 
 // Continues reports whether a run is from the renamed feeding pipeline, and has not shortened its moving window.

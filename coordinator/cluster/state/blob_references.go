@@ -48,6 +48,7 @@ func (v *View) References() []Reference {
 		r.addInputs(s)
 	}
 	r.addCachedOutputs(producers)
+	r.addStoredLookups()
 	return r.all
 }
 
@@ -99,6 +100,16 @@ func (r *references) addCachedOutputs(producers map[string]stagekind.Kind) {
 				content = stagekind.Of(kind).Outputs[name]
 			}
 			r.addStandalone(hash, content, "%s of a cached stage result", name)
+		}
+	}
+}
+
+// addStoredLookups adds the lookup files with which stored answers were read. The answers may outlive the job that names the file.
+func (r *references) addStoredLookups() {
+	for latest := range eachRecord[wire.LatestResult](r.View, tableLatestResults, "id") {
+		if len(latest.Settings) > 0 {
+			const what = "the lookup file of the stored answers of pipeline %s"
+			r.add(latest.Inputs["lookup"], stagekind.ContentGeneral, what, pipelineOfAnswers(latest.Line))
 		}
 	}
 }
@@ -222,6 +233,9 @@ func uploadsBelow(node *yaml.Node) (files []string) {
 func (r *references) addInputs(s *wire.Stage) {
 	if s.Checkpoint != nil {
 		r.add(s.Checkpoint.Hash, stagekind.ContentLearned, "checkpoint of stage %s of job %s", s.Name, s.Job)
+	}
+	if s.Answers != nil && !s.Status.Final() { // another run may have replaced the record from which the stage started
+		r.add(s.Resolved[baseInput], stagekind.ContentExtraction, "the stored answers that job %s continues", s.Job)
 	}
 	hasReadInputs := s.Status == wire.Done && s.Reused == ""
 	if s.Kind != stagekind.Exec && !hasReadInputs {

@@ -29,8 +29,11 @@ func (v *View) inputDataset(s *wire.Stage) *wire.Dataset {
 	if s.Kind != stagekind.Extract {
 		return v.datasetOf(s)
 	}
-	latest := (&tx{Txn: v.txn}).latestResult(s.Line)
-	if latest == nil || s.Resolved["base"] == "" {
+	latest := v.latestResult(s.Line)
+	if s.Answers != nil {
+		latest = v.latestResult(s.Answers.From)
+	}
+	if latest == nil || s.Inputs[baseInput] == "" || s.Resolved[baseInput] == "" {
 		return nil
 	}
 	d, _ := v.Dataset(nil, latest.Outputs["dataset"])

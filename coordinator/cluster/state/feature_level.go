@@ -82,6 +82,9 @@ func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < featurelevel.CompleteErasure && c.Level >= featurelevel.CompleteErasure {
 		t.recordEarlierStoredInputs()
 	}
+	if before < featurelevel.StoredRecords && c.Level >= featurelevel.StoredRecords {
+		t.startAnswerSets()
+	}
 	return "", nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"cohort/coordinator/cluster/feedrule"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -15,7 +14,7 @@ import (
 type lastReading struct {
 	facts   wire.RunFacts
 	extract *wire.Stage
-	stored  *wire.LatestResult // the latest result of the stage's series; nil for an upload
+	stored  *wire.LatestResult // the latest result of the stage's series; nil for an upload or the pipeline's set
 }
 
 // findLastReading returns a pipeline's newest regular run that has data, or else its newest such experiment.
@@ -54,80 +53,10 @@ func (v *View) continuesFeed(facts wire.RunFacts, feed *wire.Feed) bool {
 
 // takeOverFeed lets a renamed pipeline feed a model, after its run has shown that it has the feeding pipeline's answers.
 func (t *tx) takeOverFeed(feed *wire.Feed, pipeline string) {
-	t.markShared(t.view().findLastReading(feed.Pipeline).stored)
+	if !t.view().hasAnswerSets() {
+		t.markShared(t.view().findLastReading(feed.Pipeline).stored)
+	}
 	t.setFeed(feed.Model, func(f *wire.Feed) { f.Pipeline = pipeline })
-}
-
-// rename relates a run to the feeding pipeline that it continues under another name.
-type rename struct {
-	feeder   lastReading
-	inherits bool // the run starts from feeder.stored
-	isEdited bool // other settings of the extraction have changed too
-}
-
-// findRename returns nil unless a run is from a renamed pipeline that has no stored answers of its own. facts may be nil, and
-// line is the run's series of extractions.
-func (v *View) findRename(facts *wire.RunFacts, line string) *rename {
-	if facts == nil {
-		return nil
-	}
-	feed, ok := v.Feed(nil, facts.Model)
-	if !ok || feed.Pipeline == facts.Pipeline {
-		return nil
-	}
-	series := v.latestResult(line)
-	regular := v.findLastReading(facts.Pipeline).stored
-	if !feedrule.IsReplaceable(series) || !feedrule.IsReplaceable(regular) {
-		return nil
-	}
-	feeder := v.findLastReading(feed.Pipeline)
-	if !feedrule.IsRenamed(*facts, feeder.facts) {
-		return nil
-	}
-	return &rename{feeder: feeder, inherits: feedrule.Inherits(series, feeder.stored), isEdited: facts.Settings != feeder.facts.Settings}
-}
-
-// renameOf is findRename for a stored stage. It returns nil unless the stage is an extraction.
-func (v *View) renameOf(s *wire.Stage) *rename {
-	if s.Kind != stagekind.Extract {
-		return nil
-	}
-	return v.findRename(v.storedFacts(s.Job), s.Line)
-}
-
-// continueRenamed gives a renamed pipeline the feeding pipeline's drift baseline and stored answers, before a stage's inputs are
-// resolved. After an edit, only the worker can tell whether the answers fit, so storedExtraction passes them on instead.
-func (t *tx) continueRenamed(s *wire.Stage) {
-	r := t.view().renameOf(s)
-	if r == nil || t.view().IsBackfillRun(t.job(s.Job)) {
-		return
-	}
-	j := t.job(s.Job)
-	t.copyBaseline(j, r)
-	if r.isEdited || s.Inputs[baseInput] == "" {
-		return
-	}
-	if r.inherits {
-		t.copyLatestResult(r.feeder.stored, s.Line)
-		t.markShared(t.latestResult(s.Line))
-	}
-	if t.view().IsRegularRun(j) {
-		t.markShared(r.feeder.stored)
-	}
-}
-
-// copyBaseline keeps a rename from evading the drift check. Without stored answers, only a schedule needs the baseline, because
-// no other job can take over without a promotion.
-func (t *tx) copyBaseline(j *wire.Job, r *rename) {
-	own := t.stage(j.ID, validateStage)
-	former := t.stage(r.feeder.extract.Job, validateStage)
-	if own == nil || former == nil {
-		return
-	}
-	isNewSchedule := t.schedule(j.Name) != nil && t.latestResult(own.Line) == nil
-	if r.inherits || isNewSchedule {
-		t.copyLatestResult(t.latestResult(former.Line), own.Line)
-	}
 }
 
 // copyLatestResult makes a result, which may be nil, the latest result of another series. Both then name the same blobs.
@@ -152,20 +81,94 @@ func (t *tx) markShared(latest *wire.LatestResult) {
 	t.put(tableLatestResults, &shared)
 }
 
-// isTrialOfRename reports whether a stage is an experiment's extraction that rests on the feeding pipeline's answers.
-func (t *tx) isTrialOfRename(s *wire.Stage) bool {
-	return t.job(s.Job).Role == wire.Experiment && t.view().renameOf(s) != nil
-}
-
 // feedSourceJobs returns the jobs from which renamed pipelines would continue.
 func (v *View) feedSourceJobs() (ids []string) {
 	if v.Level() < featurelevel.RenamedPipelines {
 		return nil
 	}
 	for _, feed := range v.Feeds() {
-		if feeder := v.findLastReading(feed.Pipeline); feeder.stored != nil {
+		feeder := v.findLastReading(feed.Pipeline)
+		set := v.answerSet(feed.Pipeline)
+		if set != nil {
+			ids = append(ids, set.Job)
+		}
+		if feeder.stored != nil || (set != nil && feeder.extract != nil) {
 			ids = append(ids, feeder.extract.Job)
 		}
 	}
 	return ids
+}
+
+// findFeederAnswers returns the stored answers of another pipeline that feeds a run's model and course, or nil. facts may be nil.
+func (v *View) findFeederAnswers(facts *wire.RunFacts) *wire.LatestResult {
+	feeder := v.findOtherFeeder(facts)
+	if feeder.extract == nil || !feedrule.ServesSameCourse(*facts, feeder.facts) {
+		return nil
+	}
+	if set := v.answerSet(feeder.facts.Pipeline); set != nil {
+		return set
+	}
+	return v.findNewestSeries(feeder.facts.Pipeline)
+}
+
+// findOtherFeeder returns the last reading of the pipeline that feeds a run's model, unless that is the run's own pipeline.
+func (v *View) findOtherFeeder(facts *wire.RunFacts) lastReading {
+	if facts == nil {
+		return lastReading{}
+	}
+	feed, ok := v.Feed(nil, facts.Model)
+	if !ok || feed.Pipeline == facts.Pipeline {
+		return lastReading{}
+	}
+	return v.findLastReading(feed.Pipeline)
+}
+
+// startRenamedBaseline gives a new schedule the drift baseline of the pipeline that it replaces, even if neither has stored answers.
+// No other job needs the baseline, because only a schedule can take over without a promotion.
+func (t *tx) startRenamedBaseline(j *wire.Job) {
+	validate := t.stage(j.ID, validateStage)
+	if validate == nil || t.schedule(j.Name) == nil || t.latestResult(validate.Line) != nil {
+		return
+	}
+	facts := t.view().storedFacts(j.ID)
+	feeder := t.view().findOtherFeeder(facts)
+	if feeder.extract != nil && feedrule.IsRenamed(*facts, feeder.facts) {
+		t.inheritBaseline(j.ID, feeder.facts.Pipeline)
+	}
+}
+
+// inheritBaseline gives a job's pipeline the drift baseline of another pipeline, so that a rename does not evade the drift check.
+func (t *tx) inheritBaseline(job, pipeline string) {
+	if validate := t.stage(job, validateStage); validate != nil {
+		t.copyLatestResult(t.latestResult(validateStage+"/"+pipeline), validate.Line)
+	}
+}
+
+// hasDeclinedOffer reports whether an extraction has started empty, because the feeding pipeline's answers do not fit, although
+// its own pipeline has answers. Its result must not replace them.
+func (t *tx) hasDeclinedOffer(s *wire.Stage, c wire.TaskResult) bool {
+	if !isOffered(s) || c.Inherited || s.Answers.Line == "" || s.Answers.Stored.Discard {
+		return false
+	}
+	return t.view().describeExtraction(t.job(s.Job), s).Own() != nil
+}
+
+// restartWithOwnAnswers repeats an extraction without the offer of the feeding pipeline's answers.
+func (t *tx) restartWithOwnAnswers(s wire.Stage) {
+	s.Answers = &wire.AnswerUse{Declined: true}
+	t.restartStages(s.Job, "", []*wire.Stage{&s})
+}
+
+// noteInheritance records in a stage that its worker has continued the offered answers.
+func noteInheritance(s *wire.Stage, c wire.TaskResult) {
+	if c.Inherited && isOffered(s) {
+		use := *s.Answers
+		use.Inherited = true
+		s.Answers = &use
+	}
+}
+
+// isOffered reports whether an unfinished stage may start from another pipeline's answers.
+func isOffered(s *wire.Stage) bool {
+	return s.Answers != nil && s.Answers.Stored != nil && s.Answers.Stored.Pipeline != ""
 }

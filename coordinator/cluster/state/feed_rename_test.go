@@ -20,6 +20,8 @@ type fedRun struct {
 	id                   string // PIPELINE-NUMBER
 	keys                 string // further keys of the job file
 	experiment, backfill bool
+	regularData          bool // the experiment overrides nothing under source, data or mask
+	declines             bool // the worker finds that another pipeline's answers do not fit
 	lost                 int64
 }
 
@@ -43,6 +45,7 @@ func (l *log) fedSubmission(r fedRun) wire.SubmitJob {
 	if r.experiment {
 		j.Schedule = ""
 		j.Role = wire.Experiment
+		j.RegularData = r.regularData
 	}
 	return wire.SubmitJob{Job: j, Stages: stages}
 }
@@ -53,6 +56,7 @@ func (l *log) completeFedStage(r fedRun, stage string) wire.Assignment {
 	result.Token = l.place(false, on(result.Task, "a"))
 	result.Outputs = map[string]string{"extraction": r.id, "dataset": r.id, "profile": r.id}
 	a := l.s.Read().Assignments(nil, "a", "s-a")[0]
+	result.Inherited = a.Stored != nil && a.Stored.Pipeline != "" && !a.Stored.Discard && !r.declines
 	if a.LossCheck != nil {
 		result.Loss = &wire.CountedLoss{LossBasis: a.LossCheck.LossBasis, LostHistory: wire.LostHistory{Answers: r.lost}}
 	}
@@ -149,6 +153,87 @@ func TestRename_ContinuesTheFeedingPipeline(t *testing.T) {
 	}
 }
 
+func TestRename_OffersTheFeedingPipelinesSet(t *testing.T) {
+	from := func(job, feeder string) continuation { return continuation{Stored: job, Baseline: job, Feeder: feeder} }
+	const otherMask = "mask: {key: 'env:OTHER'}"
+	returnToNew := func(l *log) {
+		l.runFed(fedRun{id: "new-1"})
+		l.scheduleOnly("third")
+		l.runFed(fedRun{id: "third-1"})
+		l.scheduleOnly("new")
+	}
+	for name, c := range map[string]struct {
+		prepare func(*log)
+		run     fedRun
+		want    continuation
+	}{
+		"renamed":               {want: from("old-1", "new")},
+		"lost answers":          {run: fedRun{lost: 1}, want: from("old-1", "old")},
+		"experiment":            {run: fedRun{experiment: true}, want: from("old-1", "old")},
+		"backfill":              {run: fedRun{backfill: true}, want: continuation{Stored: "old-1", Feeder: "old"}},
+		"new filter":            {run: fedRun{keys: quizFilter}, want: from("old-1", "new")},
+		"edit that fits":        {run: fedRun{keys: otherMask}, want: from("old-1", "old")},
+		"edit that is declined": {run: fedRun{keys: otherMask, declines: true}, want: continuation{Stored: "old-1", Feeder: "old"}},
+		"fresh":                 {run: fedRun{keys: "fresh: true", lost: 1}, want: from("old-1", "old")},
+		"other course":          {run: fedRun{keys: "course: other"}, want: continuation{Feeder: "old"}},
+		"no schedule":           {prepare: func(l *log) { l.scheduleOnly() }, want: from("old-1", "old")},
+		"back to a former name": {prepare: returnToNew, want: from("third-1", "new")},
+		"after a trial of the old pipeline": {
+			prepare: func(l *log) { l.runFed(fedRun{id: "old-2", keys: quizFilter, experiment: true}) },
+			want:    continuation{Stored: "old-1", Baseline: "old-2", Feeder: "new"},
+		},
+		"after an outdated trial": {want: from("old-2", "new"), prepare: func(l *log) {
+			l.runFed(fedRun{id: "new-1", experiment: true, regularData: true})
+			l.runFed(fedRun{id: "old-2"})
+		}},
+		"with its own answers": {want: from("new-1", "new"), prepare: func(l *log) {
+			l.runFed(fedRun{id: "new-1", lost: 1})
+			l.runFed(fedRun{id: "old-2"})
+		}},
+		"after a declining pipeline has got the feed": {
+			want: continuation{Stored: "new-1", Baseline: "new-1", Feeder: "new"},
+			prepare: func(l *log) {
+				l.runFed(fedRun{id: "new-1"})
+				l.scheduleOnly("third")
+				l.runFed(fedRun{id: "third-1", declines: true})
+				l.scheduleOnly("new")
+			},
+		},
+		"after a retry under the former name": {want: from("third-1", "new"), prepare: func(l *log) {
+			returnToNew(l)
+			retry := l.retryExtraction("new-1")
+			l.completeFedStage(fedRun{id: retry}, "extract")
+			l.must(wire.CmdStopJob, wire.StopJob{Job: retry})
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := renamedLog(t, featurelevel.StoredRecords)
+			if c.prepare != nil {
+				c.prepare(l)
+			}
+			c.run.id = "new-9"
+			got := l.runFed(c.run)
+			if diff := cmp.Diff(c.want, got); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestRename_KeepsSharedAnswersIfTheOfferDoesNotFit(t *testing.T) {
+	l := renamedLog(t, featurelevel.StoredRecords)
+	l.runFed(fedRun{id: "new-1"})
+	l.scheduleOnly("old")
+	back := fedRun{id: "old-2", declines: true}
+	l.must(wire.CmdSubmitJob, l.fedSubmission(back))
+	if got := l.completeFedStage(back, "extract").Stored; got.Pipeline != "new" {
+		t.Errorf("first attempt: got %+v, want the answers of pipeline new", got)
+	}
+	if got := l.completeFedStage(back, "extract").Stored; got.Hash != "old-1" || got.Pipeline != "" {
+		t.Errorf("second attempt: got %+v, want the pipeline's own answers", got)
+	}
+}
+
 func TestRename_ContinuesOnlyAfterTheUpgrade(t *testing.T) {
 	l := renamedLog(t, featurelevel.RenamedPipelines-1)
 	got := l.runFed(fedRun{id: "new-1"})
@@ -164,22 +249,26 @@ func TestRename_ContinuesOnlyAfterTheUpgrade(t *testing.T) {
 }
 
 func TestRename_RetentionKeepsTheSourceUntilTheTakeover(t *testing.T) {
-	l := renamedLog(t, featurelevel.RenamedPipelines)
-	if !l.s.Read().SourceJobs()["old-1"] {
-		t.Error("before the takeover: retention may delete old-1, want it protected")
-	}
-	l.runFed(fedRun{id: "new-1"})
-	if l.s.Read().SourceJobs()["old-1"] {
-		t.Error("after the takeover: old-1 is protected, want it released")
+	for _, level := range []int{featurelevel.RenamedPipelines, featurelevel.StoredRecords} {
+		l := renamedLog(t, level)
+		if !l.s.Read().SourceJobs()["old-1"] {
+			t.Errorf("level %d, before the takeover: retention may delete old-1, want it protected", level)
+		}
+		l.runFed(fedRun{id: "new-1"})
+		if l.s.Read().SourceJobs()["old-1"] {
+			t.Errorf("level %d, after the takeover: old-1 is protected, want it released", level)
+		}
 	}
 }
 
 func TestRename_PlanNamesTheStoredAnswers(t *testing.T) {
-	l := renamedLog(t, featurelevel.RenamedPipelines)
-	run := l.fedSubmission(fedRun{id: "new-1"})
-	plan := state.PlanStages(l.s.Read(), "new", run.Stages)
-	if got := plan[0].Why; !strings.Contains(got, "pipeline old") {
-		t.Errorf("got %q, want the name of the old pipeline", got)
+	for _, level := range []int{featurelevel.RenamedPipelines, featurelevel.StoredRecords} {
+		l := renamedLog(t, level)
+		run := l.fedSubmission(fedRun{id: "new-1"})
+		plan := state.PlanStages(l.s.Read(), "new", run.Stages)
+		if got := plan[0].Why; !strings.Contains(got, "pipeline old") {
+			t.Errorf("level %d: got %q, want the name of the old pipeline", level, got)
+		}
 	}
 }
 

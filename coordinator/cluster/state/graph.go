@@ -128,6 +128,7 @@ func (t *tx) makeReady(job, name string) {
 	}
 	t.continueRenamed(&s)
 	keyed := t.resolveInputs(&s)
+	t.chooseAnswers(&s)
 	t.prepareScoring(&s)
 	t.divideIfLarge(&s)
 	// A stage with version 0 is never cached. A stage that reads a source gets its key later, in putPlan.
@@ -178,6 +179,7 @@ func (t *tx) completeReused(s wire.Stage) {
 // unblockSuccessors decrements the wait counts of a finished stage's dependents, and makes each dependent ready when
 // its count reaches zero.
 func (t *tx) unblockSuccessors(job, name string) {
+	t.storeAnswers(t.stage(job, name))
 	t.feedAfterStage(t.stage(job, name))
 	t.decideTraining(t.stage(job, name))
 	for _, dependent := range listRecords[wire.Stage](nil, t.Txn, tableStages, "after", job, name) {

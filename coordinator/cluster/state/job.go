@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
@@ -45,7 +46,9 @@ func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 	}
 	j.CreateIndex = t.index
 	j.ModifyIndex = t.index
-	if (j.Kind == "pipeline" || j.Kind == jobfile.KindFeatures) && t.hasFeeds() {
+	isPipeline := j.Kind == "pipeline" || j.Kind == jobfile.KindFeatures
+	storesAnswers := t.view().hasAnswerSets() && slices.ContainsFunc(stages, func(s wire.Stage) bool { return s.Kind == stagekind.Extract })
+	if (isPipeline && t.hasFeeds()) || storesAnswers {
 		j.Reading = wire.Reading{SubmitIndex: t.index}
 	}
 	t.shareSpec(&j)

@@ -149,6 +149,9 @@ func (t *tx) dropResults(surviving survivingMentions) {
 		return isDeleted(cached.Job) && !surviving[mentionKey+cached.Key]
 	})
 	deleteRecords(t, tableLatestResults, func(latest *wire.LatestResult) bool {
+		if isAnswerSet(latest) { // it may be the only copy, so it stays as long as the pipeline has a job
+			return len(t.view().JobsNamed(nil, pipelineOfAnswers(latest.Line), 1)) == 0
+		}
 		return isDeleted(latest.Job) && !surviving[mentionLine+latest.Line]
 	})
 	deleteRecords(t, tableFeatures, func(f *wire.FeatureSet) bool {

@@ -26,6 +26,9 @@ func (v *View) SourceJobs() map[string]bool {
 				jobs[result.Job] = true
 			}
 		}
+		if set := v.answerSet(s.Name); set != nil {
+			jobs[set.Job] = true
+		}
 		for _, id := range v.newestReadingJobs(s.Name) {
 			jobs[id] = true
 		}

@@ -101,6 +101,9 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 
 // planExtraction plans a stage that reads a source.
 func (p *planner) planExtraction(s *wire.Stage) (wire.Action, string) {
+	if p.v.hasAnswerSets() {
+		return p.planStoredAnswers(s)
+	}
 	if r := p.v.findRename(p.facts, s.Line); r != nil && r.inherits {
 		return wire.ActionRun, "continues from the stored answers of pipeline " + r.feeder.facts.Pipeline
 	}

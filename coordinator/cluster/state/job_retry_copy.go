@@ -62,6 +62,7 @@ func (t *tx) copyStage(original *wire.Stage, job string) {
 		s.Round = 0
 		s.Checkpoint = nil // the original owns its checkpoints
 		s.Earlier = nil
+		s.Answers = nil
 		if s.Kind == stagekind.Promote {
 			s.Result = nil // it describes what was in production when the original ran
 		}

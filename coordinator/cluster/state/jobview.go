@@ -21,6 +21,7 @@ const AllStages = -1
 // "warnings" are concatenated.
 func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: v.mergedResult(w, j.ID)}
+	v.addStoredAnswersWarning(view.Result, j)
 	v.shortenJobGates(&view)
 	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
 	if ready != nil && j.Reason != "" {
@@ -81,6 +82,7 @@ func (v *View) mergedResult(w *Watch, job string) map[string]json.RawMessage {
 // stageView returns the user-facing view of a stage, with its tasks and the counts of its parts.
 func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.StageView {
 	view := wire.StageView{Stage: *s}
+	view.Answers = withoutStored(s.Answers)
 	view.Reason = v.ShortenGates(s.Job, s.Reason)
 	if s.Waits > 0 && !s.Status.Final() {
 		view.Reason = v.waitReason(s)

@@ -9,13 +9,15 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
+const acceptGapKey = "source.accept_gap"
+
 // RoleOf returns the role of a job that is being submitted. spec is its parsed file.
 func (v *View) RoleOf(q *wire.SubmitRequest, spec *jobfile.Spec) wire.RunRole {
 	if v.Level() < featurelevel.CurrentDatasets {
 		return ""
 	}
 	keys := strings.Split(q.Overrides, ",")
-	isExperiment := slices.ContainsFunc(keys, func(key string) bool { return key != "fresh" && key != "source.accept_gap" })
+	isExperiment := slices.ContainsFunc(keys, func(key string) bool { return key != "fresh" && key != acceptGapKey })
 	if q.Overrides == "" { // older clients do not list their overrides
 		stored, isScheduled := v.Schedule(nil, spec.Name)
 		variesSchedule := isScheduled && spec.Schedule.Cron != "" && stored.Spec != q.Spec
@@ -25,6 +27,18 @@ func (v *View) RoleOf(q *wire.SubmitRequest, spec *jobfile.Spec) wire.RunRole {
 		return wire.Experiment
 	}
 	return wire.RegularRun
+}
+
+// HasRegularData returns the value of wire.Job.RegularData for a job that is being submitted. It is false if the client does not
+// list its overrides.
+func (v *View) HasRegularData(q *wire.SubmitRequest, role wire.RunRole) bool {
+	if !v.hasAnswerSets() || role != wire.Experiment || q.Overrides == "" {
+		return false
+	}
+	return !slices.ContainsFunc(strings.Split(q.Overrides, ","), func(key string) bool {
+		section, _, _ := strings.Cut(key, ".")
+		return key != acceptGapKey && (section == "source" || section == "data" || section == "mask")
+	})
 }
 
 // IsRegularRun reports whether a job is a scheduled or triggered run, a file that was submitted with no override except

@@ -168,7 +168,7 @@ func (t *tx) resolveInputs(s *wire.Stage) map[string]string {
 
 // cachedResult returns an earlier result that the stage can reuse instead of running, or nil.
 func (t *tx) cachedResult(s *wire.Stage) *wire.CachedResult {
-	if s.Key == "" || s.Fresh {
+	if s.Key == "" || s.Fresh || isOffered(s) { // only a worker's result says whether the offered answers fit
 		return nil
 	}
 	cached := firstRecord[wire.CachedResult](t.Txn, tableCachedResults, "id", s.Key)
@@ -191,7 +191,7 @@ func (t *tx) cacheResult(s *wire.Stage) {
 
 // putLatestResult stores a stage's result as the latest result of its series, if it has one.
 func (t *tx) putLatestResult(s *wire.Stage) {
-	if s.Line == "" || t.keepsCurrentFeatures(s) {
+	if s.Line == "" || s.Answers != nil || t.keepsCurrentFeatures(s) { // for s.Answers, see storeAnswers
 		return
 	}
 

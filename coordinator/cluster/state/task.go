@@ -186,6 +186,8 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 		t.failReplica(failed, s, c)
 	case succeeded && c.Skip != "" && s.Skippable:
 		t.skipStage(s, c.Skip)
+	case succeeded && t.hasDeclinedOffer(s, c):
+		t.restartWithOwnAnswers(*s)
 	case succeeded && s.Run != jobfile.Service:
 		if refused := t.applySuccess(task, s, c); refused != nil {
 			return "", refused
@@ -236,6 +238,7 @@ func (t *tx) completeTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 			}
 			maps.Copy(outputs, c.Outputs)
 			s.Outputs = outputs
+			noteInheritance(s, c)
 			if t.level() >= featurelevel.RenamedPipelines {
 				s.Loss = c.Loss
 			}

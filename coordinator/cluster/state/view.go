@@ -233,7 +233,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	a.Production = v.productionLineage(s)
 	a.LossCheck = v.lossCheckOf(s, "")
 	a.Previous = v.previousExtraction(s)
-	a.Stored = v.storedExtraction(s)
+	a.Stored = v.legacyStoredExtraction(s)
 	if level := v.Level(); level >= featurelevel.Safeguards {
 		a.Level = level
 	}
@@ -247,6 +247,12 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	latest := firstRecord[wire.LatestResult](v.txn, tableLatestResults, "id", s.Line)
 	if latest != nil && s.Line != "" && !s.Fresh {
 		a.Last = latest.Plan
+	}
+	if s.Answers != nil { // the worker builds only on Stored
+		a.Stored = s.Answers.Stored
+		a.Last = ""
+		a.Stage.Inputs = withoutBase(s.Resolved)
+		a.Stage.Answers = nil
 	}
 
 	if round, ok := v.Round(w, task.Job, task.Stage); ok {

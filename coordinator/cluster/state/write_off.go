@@ -83,7 +83,10 @@ func (t *tx) dropLostResults(lost []string) {
 		}
 	}
 	for _, r := range listRecords[wire.LatestResult](nil, t.Txn, tableLatestResults, "id") {
-		if isAffected(r.Outputs) || slices.Contains(lost, r.Plan) {
+		isLost := isAffected(r.Outputs) || slices.Contains(lost, r.Plan)
+		if isLost && isAnswerSet(r) {
+			t.emptyAnswerSet(*r)
+		} else if isLost {
 			t.remove(tableLatestResults, r)
 		} else if isAffected(r.Inputs) { // otherwise a run without new data would be given the lost inputs again
 			kept := *r
