@@ -73,6 +73,17 @@ var userOperations = map[string]userOperation{
 	"outage":         {(*school).shutDownForHours, 2, 1},
 	"restore":        {(*school).restoreBackup, 1, 1},
 
+	"lake-week":       {perform: onLake((*school).runLakeWeek)},
+	"lake-filter":     {perform: onLake((*school).editLakeFilter)},
+	"lake-key":        {perform: onLake((*school).editLakeKey)},
+	"lake-fresh":      {perform: onLake((*school).runLakeFresh)},
+	"lake-experiment": {perform: onLake((*school).runLakeExperiment)},
+	"lake-retry":      {perform: onLake((*school).retryLakeRun)},
+	"lake-rename":     {perform: onLake((*school).renameLakePipeline)},
+	"lake-race":       {perform: onLake((*school).raceLakeRuns)},
+	"lake-erase":      {perform: onLake((*school).eraseLakeReceiver)},
+	"lake-attempt":    {perform: onLake((*school).recordLakeAttempt)},
+
 	"hold-extract":  {perform: holdAt("extract")},
 	"hold-shard":    {perform: holdAt("shard")},
 	"hold-train":    {perform: holdAt("train")},

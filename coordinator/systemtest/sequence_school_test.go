@@ -24,6 +24,7 @@ type school struct {
 	logf   func(format string, args ...any)
 
 	courses map[string]*courseLedger
+	lake    *lakeLedger // nil until an operation uses the lake
 	erased  []erasedStudent
 	before  *state.View // the state after the previous check
 

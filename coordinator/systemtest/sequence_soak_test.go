@@ -22,6 +22,7 @@ func TestSequences_KeepInvariantsWithNewSeeds(t *testing.T) {
 	for n := seedtest.Seed(t); time.Now().Before(end); n++ {
 		t.Run(fmt.Sprintf("COHORT_SEED=%d", n), func(t *testing.T) {
 			testSequence(t, generateSequence(n, sequenceLength))
+			testSequence(t, generateLakeSequence(n, lakeSequenceLength))
 		})
 	}
 }

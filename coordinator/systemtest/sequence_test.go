@@ -26,19 +26,26 @@ func TestSequences_KeepInvariants(t *testing.T) {
 	t.Parallel()
 	tiertest.SkipSlow(t)
 	skipInLightRace(t)
-	first, last := uint64(1), tiertest.Pick[uint64](1, sequenceSeeds)
+	last := tiertest.Pick[uint64](1, sequenceSeeds)
 	length := sequenceLength
+	if testing.Short() && os.Getenv("COHORT_SEED") == "" {
+		last = 1
+		length /= 4
+	}
+	testSeeds(t, last, func(seed uint64) userSteps { return generateSequence(seed, length) })
+}
+
+// testSeeds plays the sequences of the seeds from 1 to last, or only that of COHORT_SEED.
+func testSeeds(t *testing.T, last uint64, generate func(seed uint64) userSteps) {
+	first := uint64(1)
 	if os.Getenv("COHORT_SEED") != "" {
 		first = seedtest.Seed(t)
 		last = first
-	} else if testing.Short() {
-		last = first
-		length /= 4
 	}
 	for n := first; n <= last; n++ {
 		t.Run(fmt.Sprintf("COHORT_SEED=%d", n), func(t *testing.T) {
 			t.Parallel()
-			testSequence(t, generateSequence(n, length))
+			testSequence(t, generate(n))
 		})
 	}
 }
