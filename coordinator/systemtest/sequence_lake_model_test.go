@@ -47,7 +47,7 @@ func (f lakeFile) csv() []byte {
 	return text.Bytes()
 }
 
-func pupil(n int) string { return fmt.Sprintf("pupil%02d", n) }
+func pupilID(n int) string { return fmt.Sprintf("pupil%02d", n) }
 
 // newLakeFile returns the n-th file. Each student answers each item once, so that the last answer is to filteredItem.
 func newLakeFile(n int) lakeFile {
@@ -56,7 +56,7 @@ func newLakeFile(n int) lakeFile {
 		for k := range answersPerFile {
 			f.records = append(f.records, lakeRecord{
 				id:       fmt.Sprintf("%d-%d-%d", n, p, k),
-				student:  pupil(p),
+				student:  pupilID(p),
 				item:     fmt.Sprint("question", k),
 				correct:  (n+p+k)%3 > 0,
 				time:     time.Date(1999, 6, 1+n, k, p, 0, 0, time.UTC).UnixMicro(),

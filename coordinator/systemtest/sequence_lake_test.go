@@ -104,7 +104,7 @@ func (s *school) writeLakeFile(l *lakeLedger) {
 		regraded.correct = !regraded.correct
 		regraded.revision = n
 		moved := firstRecordOf(previous, donorPupil)
-		moved.student = pupil(firstReceiver + l.receivers)
+		moved.student = pupilID(firstReceiver + l.receivers)
 		moved.revision = n
 		f.records = append(f.records, regraded, moved)
 	}
@@ -253,7 +253,7 @@ func (s *school) eraseLakeReceiver(l *lakeLedger, choice int) error {
 	if err := s.runLakeWeek(l, choice); err != nil {
 		return err
 	}
-	student := pupil(firstReceiver + l.receivers)
+	student := pupilID(firstReceiver + l.receivers)
 	request := wire.ForgetStudentsRequest{Students: []wire.StudentToForget{{Student: student}}}
 	if _, err := s.api.ForgetStudents(s.t.Context(), request); err != nil {
 		return err

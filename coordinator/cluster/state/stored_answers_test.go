@@ -98,17 +98,17 @@ func TestStoredAnswers_NextRunContinues(t *testing.T) {
 		next   fedRun
 		want   string
 	}{
-		"undone edit":                     {before: []fedRun{first, {id: "p-2", keys: quizFilter}}, want: "p-2"},
-		"experiment with its data":        {before: []fedRun{first, {id: "p-2", experiment: true, regularData: true}}, want: "p-2"},
-		"experiment with other data":      {before: []fedRun{first, trial("p-2", quizFilter)}, want: "p-1"},
-		"experiment with equal keys":      {before: []fedRun{first, trial("p-2", "")}, want: "p-1"},
-		"backfill":                        {before: []fedRun{first, {id: "p-2", backfill: true}}, want: "p-1"},
-		"fresh backfill reads":            {before: []fedRun{first}, next: fedRun{keys: freshRun, backfill: true}, want: "p-1"},
-		"other pipeline":                  {before: []fedRun{{id: "q-1"}}},
-		"first experiment":                {before: []fedRun{first, trial("p-2", examFilter)}, next: trial("", quizFilter), want: "p-1"},
-		"repeated experiment":             {before: []fedRun{trial("p-1", quizFilter), {id: "p-2"}}, next: trial("", quizFilter), want: "p-1"},
-		"only experiments":                {before: []fedRun{trial("p-1", ""), trial("p-2", examFilter)}, next: trial("", quizFilter), want: "p-2"},
-		"regular run after an experiment": {before: []fedRun{trial("p-1", quizFilter)}, want: "p-1"},
+		"undone edit":                {before: []fedRun{first, {id: "p-2", keys: quizFilter}}, want: "p-2"},
+		"experiment with its data":   {before: []fedRun{first, {id: "p-2", experiment: true, regularData: true}}, want: "p-2"},
+		"experiment with other data": {before: []fedRun{first, trial("p-2", quizFilter)}, want: "p-1"},
+		"experiment with equal keys": {before: []fedRun{first, trial("p-2", "")}, want: "p-1"},
+		"backfill":                   {before: []fedRun{first, {id: "p-2", backfill: true}}, want: "p-1"},
+		"fresh backfill reads":       {before: []fedRun{first}, next: fedRun{keys: freshRun, backfill: true}, want: "p-1"},
+		"other pipeline":             {before: []fedRun{{id: "q-1"}}},
+		"first experiment":           {before: []fedRun{first, trial("p-2", examFilter)}, next: trial("", quizFilter), want: "p-1"},
+		"repeated experiment":        {before: []fedRun{trial("p-1", quizFilter), {id: "p-2"}}, next: trial("", quizFilter), want: "p-1"},
+		"only experiments":           {before: []fedRun{trial("p-1", ""), trial("p-2", examFilter)}, next: trial("", quizFilter), want: "p-2"},
+		"run after an experiment":    {before: []fedRun{trial("p-1", quizFilter)}, want: "p-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := registryAt(t, featurelevel.StoredRecords)
