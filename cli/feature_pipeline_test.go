@@ -92,7 +92,7 @@ func TestFeaturePipeline_KeepsExpiredAnswersWhenLoginsAreFiltered(t *testing.T) 
 		broker.Retain(t, topic, 0, 40)
 
 		job += "data: {filter: [" + filter + "]}\n"
-		wantOutput(t, run(), 8, "would lose 20 earlier answers", "source.accept_gap=true")
+		wantOutput(t, run(), 8, "cannot be applied to 20 earlier answers", "source.accept_gap=true")
 		wantEvents(run("--set", "source.accept_gap=true"), 50)
 		broker.Send(t, topic, 0, records[100:]...)
 		wantEvents(run(), 60)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/tiertest"
 )
@@ -60,13 +61,18 @@ func (l *lessonLake) expire(day int) {
 	}
 }
 
+// submit starts a regular run. It writes the keys into the job file, because overriding them would make the run an experiment.
 func (l *lessonLake) submit(set ...string) wire.JobView {
 	l.t.Helper()
-	args := []string{"job", "run", "-", "-q", "-o", "json", "--addr", l.url, "--set", "name=" + l.name}
-	for _, s := range set {
-		args = append(args, "--set", s)
+	spec, err := jobfile.ParseSpec("job file", []byte(l.job), append([]string{"name=" + l.name}, set...)...)
+	if err != nil {
+		l.t.Fatal(err)
 	}
-	return final(l.t, cohort(l.t, l.job, nil, args...))
+	text, err := spec.Text()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	return final(l.t, cohort(l.t, text, nil, "job", "run", "-", "-q", "-o", "json", "--addr", l.url))
 }
 
 func (l *lessonLake) run(want extractCounts, set ...string) wire.JobView {
@@ -115,28 +121,30 @@ func TestSourceEdit_KeepsOrCountsStoredAnswers(t *testing.T) {
 		"FullReadWithLoss": func(l *lessonLake) {
 			l.expire(1)
 			l.put(3, lessonLog(3)) // the total does not shrink
-			for _, edit := range []string{zone, otherKey, room, narrower, "data.columns.skill=room"} {
+			for _, edit := range []string{zone, otherKey, narrower, "data.columns.skill=room"} {
 				l.fail(stop, edit)
 			}
+			l.fail("data.filter cannot be applied to 200 earlier answers", room)
 			l.fail("drops at least 200 stored answers", zone)
-			l.fail("drops 250 stored answers", room)
+			l.fail("drops 200 stored answers", narrower)
 			l.run(extractCounts{300, 400, 250}, room, "fresh=true")
 		},
 		"NarrowerSelectionAndBack": func(l *lessonLake) {
 			l.expire(1)
-			l.run(extractCounts{300, 200, 100}, "data.filter=[{column: topic, drop: [t0]}]")
+			l.run(extractCounts{300, 200, 0}, "data.filter=[{column: topic, drop: [t0]}]")
 			l.put(3, lessonLog(3))
-			l.run(extractCounts{600, 200, 0})
+			l.run(extractCounts{600, 400, 0})
 			l.expire(2)
 			l.run(extractCounts{400, 200, 200}, "source.from=2024-03-02")
-			l.run(extractCounts{390, 200, 10}, "source.from=2024-03-02", "data.filter=[{column: pupil, drop: [pupil-3]}]")
+			l.run(extractCounts{390, 200, 0}, "source.from=2024-03-02", "data.filter=[{column: pupil, drop: [pupil-3]}]")
 		},
-		"BackToAStaleSeries": func(l *lessonLake) {
+		"BackToAnEarlierKey": func(l *lessonLake) {
 			l.put(3, lessonLog(3))
 			l.run(extractCounts{600, 600, 0}, otherKey)
 			l.expire(3)
 			l.fail(stop)
-			l.run(extractCounts{400, 0, 200}, "source.accept_gap=true")
+			l.fail(stop, "source.accept_gap=true")
+			l.run(extractCounts{400, 400, 200}, "fresh=true")
 		},
 		"OtherDirectory": func(l *lessonLake) {
 			l.dir = l.t.TempDir()
