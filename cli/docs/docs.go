@@ -32,7 +32,10 @@ func contents() (parts []string, topics [][]string) {
 			"monitoring", "gpu-monitoring", "student-export", "erasure", "erasure-certificates", "bad-export", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
-		{"stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security", "compatibility"},
+		{
+			"stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security",
+			"compatibility",
+		},
 	}
 }
 

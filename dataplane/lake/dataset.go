@@ -148,7 +148,7 @@ func (w *partWriter) addSorted(rows []arrivedEvent) {
 			e.Order = 0
 			e.Rank = 0
 		}
-		if !ev.Revises && !ev.storesUpdated {
+		if !ev.Revises && !ev.storesUpdated && !e.State.IsMarker() {
 			e.Updated = 0
 		}
 		w.file.add(e)

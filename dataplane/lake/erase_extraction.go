@@ -46,9 +46,10 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 	if err != nil {
 		return "", err
 	}
-	changed.Written = ""
-	if written != changed.Dataset {
-		changed.Written = written
+	changed.Written = written
+	if written == changed.Dataset {
+		changed.Written = ""
+		changed.Omitted = decision.Omitted{}
 	}
 	if err := e.dropMovesToErased(ctx, x, &changed); err != nil {
 		return "", err

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ type rowFilter struct {
 	keep    bool             // keep the listed values instead of dropping them
 	merged  bool             // if true, values are compared by value.Spelling, because data.columns.merge_spellings lists the field
 	reason  string           // reported for rows that the filter drops
+	masked  map[string]bool  // see listsStudent
 }
 
 // SetFilters sets the filters of data.filter. Call it before the first row. A filter on a mapped column tests the value
@@ -81,8 +83,12 @@ func (m *Mapper) filterCells(v *schema.Values) (reason string) {
 			continue
 		}
 		listed := m.isListed(f, v[f.field])
-		if listed != f.keep && reason == "" { // a keep filter drops unlisted values, and a drop filter drops listed values
-			reason = f.reason
+		if listed == f.keep { // a keep filter drops unlisted values, and a drop filter drops listed values
+			continue
+		}
+		reason = cmp.Or(reason, f.reason)
+		if m.HidesFiltered && f.field != schema.FieldStudent && f.field != schema.FieldItem {
+			m.event.State = HiddenByOtherColumn
 		}
 	}
 	return reason

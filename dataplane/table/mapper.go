@@ -41,7 +41,7 @@ type Mapper struct {
 	OptionalDetails bool
 	// KeepsRecords selects the rules of feature level 27 for data.columns.updated; see Reader.Mark and decision.ScaleRevision.
 	KeepsRecords bool
-	// HidesFiltered converts the rows that a filter excludes to events with the state dataplane.Hidden, instead of dropping them.
+	// HidesFiltered converts the rows that a filter excludes to hidden events, instead of dropping them. See HiddenByOtherColumn.
 	HidesFiltered bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields

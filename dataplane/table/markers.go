@@ -6,6 +6,10 @@ import (
 	"cohort/dataplane/table/value"
 )
 
+// HiddenByOtherColumn is the state that Mapper.HidesFiltered gives to a row that fails a filter on a column other than the student,
+// the item and the skill.
+const HiddenByOtherColumn = dataplane.Hidden + 1
+
 // exclude notes that the job excludes the current row for a reason, and returns the reason. An empty reason excludes nothing.
 func (m *Mapper) exclude(reason string) string {
 	m.isExcluded = reason != ""
@@ -15,7 +19,7 @@ func (m *Mapper) exclude(reason string) string {
 // excludeByFilter is exclude for the reason that a filter has given. With HidesFiltered, it hides the row's events instead.
 func (m *Mapper) excludeByFilter(reason string) string {
 	if reason != "" && m.HidesFiltered {
-		m.event.State = dataplane.Hidden
+		m.event.State = max(m.event.State, dataplane.Hidden)
 		return ""
 	}
 	return m.exclude(reason)
@@ -41,10 +45,11 @@ func (m *Mapper) markerOf(v *schema.Values) (marker dataplane.Event, ok bool) {
 	}
 	m.mergeItemSpelling(v)
 	e := dataplane.Event{ID: value.ID(v[schema.FieldID]), Item: value.Name(v[schema.FieldItem])}
-	var fault *schema.Fault
-	if e.Updated, fault = m.parseUpdated(v[schema.FieldUpdated]); fault != nil {
+	updated, fault := m.parseUpdated(v[schema.FieldUpdated])
+	if fault != nil {
 		return marker, false
 	}
+	e.Updated = updated
 	e.Order, _ = parseOrder(v[schema.FieldOrder])
 	e.Time, fault = m.parseTime(v[schema.FieldTime]) // an answer that is not graded yet may have no time
 	if fault == nil && m.bounds.Excludes(e.Time) {

@@ -41,6 +41,9 @@ func (r carryRules) carryStudent(stored, source []dataplane.Event, counts *carri
 	for _, key := range keys {
 		c := r.carryAnswer(before[key], now[key])
 		r.filters.apply(c.expired)
+		if !r.keepsRecords && slices.ContainsFunc(c.expired, isHidden) {
+			c.expired = nil
+		}
 		c = carried{backed: r.inScope(c.backed), expired: r.inScope(c.expired), markers: r.inScope(c.markers)}
 		counts.add(c, now[key])
 		kept = append(kept, slices.Concat(c.backed, c.expired, c.markers)...)
@@ -84,8 +87,8 @@ func (r carryRules) carryMarkers(markers []dataplane.Event, source answerRecords
 			return slices.ContainsFunc(source.records, isVisible)
 		}
 		hasAnswer := len(source.records)+len(source.markers) > 0
-		isReplaced := !r.mayHaveExpired && hasAnswer && marker.State == dataplane.Excluded
-		return isReplaced || !r.hasRevisions
+		isReplaced := !r.mayHaveExpired && hasAnswer
+		return marker.State != dataplane.Moved && (isReplaced || !r.hasRevisions)
 	})
 }
 
@@ -167,13 +170,14 @@ func (r carryRules) hideFiltered(stored, source []dataplane.Event) (hidden []dat
 		return nil
 	}
 	unmatched := slices.Clone(source)
-	for n, e := range stored {
-		k := slices.IndexFunc(unmatched, func(s dataplane.Event) bool { return isHidden(s) && skillOf(s) == skillOf(e) && s.Correct == e.Correct })
+	for _, e := range stored {
+		isSame := func(s dataplane.Event) bool { return isHidden(s) && skillOf(s) == skillOf(e) && s.Correct == e.Correct }
+		k := slices.IndexFunc(unmatched, isSame)
 		if k < 0 {
 			continue
 		}
 		e.Updated = unmatched[k].Updated
-		e.State = r.filters.hideExcluded(stored, n)
+		e.State = r.filters.hideExcluded(e.State, unmatched[k].State)
 		hidden = append(hidden, e)
 		unmatched = slices.Delete(unmatched, k, k+1)
 	}

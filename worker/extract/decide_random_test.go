@@ -31,7 +31,9 @@ func decideRows(t *testing.T, rows []row, idUnique *bool, isHidden func(row) boo
 	records := lake.NewEvents()
 	records.Revises = true
 	for _, r := range rows {
-		e := dataplane.Event{Student: r.student, ID: r.id, Item: r.item, Skill: r.skill, Correct: r.grade == "1", Time: r.time, Updated: r.revision}
+		e := dataplane.Event{
+			Student: r.student, ID: r.id, Item: r.item, Skill: r.skill, Correct: r.grade == "1", Time: r.time, Updated: r.revision,
+		}
 		if r.grade == halfCredit {
 			e = e.Marker(dataplane.Excluded)
 		} else if isHidden(r) {

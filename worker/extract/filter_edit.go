@@ -2,12 +2,12 @@ package extract
 
 import (
 	"encoding/json"
-	"reflect"
 	"slices"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table"
 )
 
 // A stored record has the student, the item and the skill, so a filter on these columns can be applied to it at any time. A filter
@@ -27,6 +27,7 @@ type filterEdit struct {
 	current     []settings.Filter
 	passed      filterSets
 	selects     func(answer []dataplane.Event, k int) bool // see table.Mapper.SelectsStored
+	transitions map[dataplane.RecordState]transition
 }
 
 func newFilterEdit(c *config, base *lake.Extraction, selects func([]dataplane.Event, int) bool) *filterEdit {
@@ -63,37 +64,59 @@ func (f *filterEdit) apply(answer []dataplane.Event) {
 	if f.isUnchanged {
 		return
 	}
-	for k := range answer {
-		e := &answer[k]
+	before := slices.Clone(answer)
+	for k, e := range before {
 		switch {
-		case !f.selects(answer, k):
-			e.State = f.hide(e.State, f.old)
-		case e.State.IsHidden() && filtersImply(f.passed[e.State-dataplane.Hidden], f.current):
-			e.State = dataplane.Visible
+		case !f.selects(before, k):
+			answer[k].State = f.transitionOf(e.State).unread
+		case f.transitionOf(e.State).passesCurrent:
+			answer[k].State = dataplane.Visible
 		}
 	}
 }
 
-// hideExcluded returns the state of a stored record whose row in the source a filter excludes.
-func (f *filterEdit) hideExcluded(answer []dataplane.Event, k int) dataplane.RecordState {
-	state := answer[k].State
+// hideExcluded returns the state of a stored record whose row a filter excludes. read is the state that the reader gave the row.
+func (f *filterEdit) hideExcluded(stored, read dataplane.RecordState) dataplane.RecordState {
+	if read == table.HiddenByOtherColumn {
+		return f.transitionOf(stored).failing
+	}
+	return f.transitionOf(stored).passing
+}
+
+// transition says what becomes of the stored records with one state.
+type transition struct {
+	passesCurrent bool // the records are known to pass the job's filters on other columns
+	// The state of a record that is to be hidden, if its row passes or fails those filters, or if the source no longer has it.
+	passing, failing, unread dataplane.RecordState
+}
+
+// transitionOf compares the filters once for each state, because they may list thousands of values.
+func (f *filterEdit) transitionOf(state dataplane.RecordState) transition {
+	if t, ok := f.transitions[state]; ok {
+		return t
+	}
 	passed := f.old
 	if state.IsHidden() {
 		passed = f.passed[state-dataplane.Hidden]
 	}
-	hasChanged := len(f.current) > 0 && filtersImply(passed, f.current) && f.selects(answer, k)
-	if hasChanged { // the row no longer passes what it has passed before
-		return f.hide(dataplane.Visible, nil)
+	known := f.hiddenState(passed)
+	t := transition{passesCurrent: filtersImply(passed, f.current), passing: known, failing: known, unread: known}
+	switch {
+	case !t.passesCurrent:
+		t.passing = f.hiddenState(slices.Concat(passed, f.current))
+	case len(f.current) > 0: // a row that fails has changed since it passed
+		t.failing = f.hiddenState(nil)
 	}
-	return f.hide(state, passed)
+	if f.transitions == nil {
+		f.transitions = map[dataplane.RecordState]transition{}
+	}
+	f.transitions[state] = t
+	return t
 }
 
-// hide returns the state of a hidden record that has passed some filters. A record that is already hidden keeps its state.
-func (f *filterEdit) hide(state dataplane.RecordState, passed []settings.Filter) dataplane.RecordState {
-	if state.IsHidden() {
-		return state
-	}
-	k := slices.IndexFunc(f.passed, func(set []settings.Filter) bool { return reflect.DeepEqual(set, passed) })
+// hiddenState returns the state of a hidden record that has passed some filters.
+func (f *filterEdit) hiddenState(passed []settings.Filter) dataplane.RecordState {
+	k := slices.IndexFunc(f.passed, func(set []settings.Filter) bool { return filtersImply(set, passed) && filtersImply(passed, set) })
 	if k < 0 {
 		k = len(f.passed)
 		f.passed = append(f.passed, passed)
@@ -124,5 +147,9 @@ func filterImplies(a, b settings.Filter) bool {
 }
 
 func isSubset(part, all []string) bool {
-	return !slices.ContainsFunc(part, func(s string) bool { return !slices.Contains(all, s) })
+	sorted := slices.Sorted(slices.Values(all))
+	return !slices.ContainsFunc(part, func(s string) bool {
+		_, isListed := slices.BinarySearch(sorted, s)
+		return !isListed
+	})
 }

@@ -60,8 +60,9 @@ func (f revisionFindings) warnings(c settings.Columns) (all []string) {
 			f.Immediate, keepSkillsAdvice))
 	}
 	if quality.IsMany(f.Retried, f.events) {
-		all = append(all, fmt.Sprintf("in %d answers, a newer record has both a later time and another outcome, as a second try has. It replaces "+
-			"the first try. To keep every try, set data.columns.id to '%s'. That edit cannot keep stored answers that the source no longer has",
+		all = append(all, fmt.Sprintf("in %d answers, a newer record has both a later time and another outcome, as a second try has. "+
+			"It replaces the first try. To keep every try, set data.columns.id to '%s'. "+
+			"That edit cannot keep stored answers that the source no longer has",
 			f.Retried, c.ID+schema.JoinOperator+c.Time))
 	}
 	if f.rule == decision.MoveIfUnique {
@@ -73,8 +74,8 @@ func (f revisionFindings) warnings(c settings.Columns) (all []string) {
 // warnOfMoves returns the warnings about answers that share an ID.
 func warnOfMoves(rule decision.MoveRule, moves lake.Moves) (all []string) {
 	if rule == decision.MoveAccounts && moves.Answers > 0 {
-		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because newer records give all their %d answers to another student, "+
-			"as after a merge of accounts. %s; false returns these answers", len(moves.Keys), moves.Answers, declareAdvice))
+		all = append(all, fmt.Sprintf("the dataset omits %d of the students, because newer records give all their %d answers "+
+			"to another student, as after a merge of accounts. %s; false returns these answers", len(moves.Keys), moves.Answers, declareAdvice))
 	}
 	if moves.Refused > 0 {
 		all = append(all, fmt.Sprintf("%d answers have a newer record with the same ID and time, but another student or item. The dataset keeps "+

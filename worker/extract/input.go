@@ -48,7 +48,8 @@ func newInput(ctx context.Context, env task.Env, a wire.Assignment, s wire.Impor
 		return in, err
 	}
 	if !named {
-		env.Logger.Warn("student ids are masked with the default key, which is public: set mask.key to env:NAME, file:PATH or vault:PATH#FIELD for real data")
+		env.Logger.Warn("student ids are masked with the default key, which is public: " +
+			"set mask.key to env:NAME, file:PATH or vault:PATH#FIELD for real data")
 	}
 	in.digests = mask.New(key)
 	if in.mask, err = newMasker(ctx, env, key); err != nil {

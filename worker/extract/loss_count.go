@@ -1,6 +1,7 @@
 package extract
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -23,7 +24,7 @@ func readAnswerSet(ctx context.Context, b lake.Blobs, dir string, e *lake.Extrac
 	s.blobs = b
 	id := e.Dataset
 	if e.Omitted.Hidden > 0 {
-		id = e.Written
+		id = cmp.Or(e.Written, id)
 	}
 	if s.records, err = lake.ReadManifest(ctx, b, id); err != nil {
 		return s, err

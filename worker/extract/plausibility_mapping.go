@@ -132,7 +132,8 @@ func (p plausibility) warnOfContradictions(d writtenDataset) string {
 			"the same answer. If they are separate answers, set data.columns.id to a column that tells them apart", rows)
 	}
 	return fmt.Sprintf("%d rows contradict another row with the same student, time and item about whether the answer was correct, but count as "+
-		"the same answer. If question numbers restart in each set, %s. If the rows are separate attempts, set data.columns.id", rows, p.adviseSet())
+		"the same answer. If question numbers restart in each set, %s. If the rows are separate attempts, set data.columns.id",
+		rows, p.adviseSet())
 }
 
 func (p plausibility) warnOfReusedNumbers(f table.Findings) string {

@@ -74,9 +74,11 @@ func TestWarnOfUnmaskedStudent_FindsTheStudentInStoredColumns(t *testing.T) {
 		columns settings.Columns
 		want    string // the keys in the warning; empty if there is none
 	}{
-		"in the ID":        {settings.Columns{Student: "user_id", ID: "id + user_id"}, "data.columns.id,"},
-		"other spelling":   {settings.Columns{Student: "user_id", Together: "User ID + quiz"}, "data.columns.together,"},
-		"two fields":       {settings.Columns{Student: "user", Item: "user", Groups: []string{"user"}}, "data.columns.item and data.columns.groups,"},
+		"in the ID":      {settings.Columns{Student: "user_id", ID: "id + user_id"}, "data.columns.id,"},
+		"other spelling": {settings.Columns{Student: "user_id", Together: "User ID + quiz"}, "data.columns.together,"},
+		"two fields": {
+			settings.Columns{Student: "user", Item: "user", Groups: []string{"user"}}, "data.columns.item and data.columns.groups,",
+		},
 		"whole expression": {settings.Columns{Student: "school + user", ID: "user + school + id"}, "data.columns.id,"},
 		"only the school":  {settings.Columns{Student: "school + user", Groups: []string{"school"}}, ""},
 		"row numbers":      {settings.Columns{Student: "$row", ID: "$row"}, ""},

@@ -200,6 +200,9 @@ func (r *reading) continueBase(ctx context.Context, src source.Source) (err erro
 	if r.earlier, err = readEarlier(ctx, r.c, r.plan.Base); err != nil {
 		return err
 	}
+	if r.earlier, err = keepMovesToErased(ctx, r.c, r.plan.Base, r.earlier); err != nil {
+		return err
+	}
 	if s, ok := src.(source.PauseChecker); ok {
 		r.warnings = append(r.warnings, s.WarnOfPause(ctx, time.UnixMilli(r.plan.At).Sub(time.UnixMilli(r.earlier.At)))...)
 	}
@@ -224,4 +227,17 @@ func readEarlier(ctx context.Context, c *config, hash string) (*lake.Extraction,
 			cmp.Or(c.s.MaskKey, "(none)"), runFreshAdvice)
 	}
 	return earlier, nil
+}
+
+// keepMovesToErased returns an extraction as a pending erasure will leave it. A run omits the erased students' records, and would
+// otherwise return the answers that had moved to these students.
+func keepMovesToErased(ctx context.Context, c *config, hash string, e *lake.Extraction) (*lake.Extraction, error) {
+	if !c.keepsRecords || e.Moved == 0 || c.mask.Forgotten == nil {
+		return e, nil
+	}
+	successor, err := lake.NewEraser(c.env.Blobs, c.mask.Forgotten).Extraction(ctx, hash)
+	if err != nil || successor == "" {
+		return e, err
+	}
+	return lake.ReadExtraction(ctx, c.env.Blobs, successor)
 }

@@ -29,7 +29,8 @@ type start struct {
 	mode       readMode
 	// decidesAgain makes the run store an extraction even if the source has nothing new.
 	decidesAgain bool
-	// filters are the filters of the stored settings. A base below feature level 27 does not record them.
+	// filters are the filters of a base below feature level 27, which does not record them. They are nil for a later base, so
+	// that an older ancestor of it counts as unfiltered.
 	filters    []settings.Filter
 	superseded string // see chooseSeries
 
@@ -157,7 +158,11 @@ func (e edit) startFrom(ctx context.Context, hash string, mode readMode) (start,
 		mode = readAgain
 	}
 	hasOtherRule := base.RevisedBy != "" && base.MoveRule != moveRuleOf(e.settings.Columns, e.levels)
-	return start{base: hash, plan: base.Plan, mode: mode, decidesAgain: hasOtherRule || e.a.Stored.Pipeline != "", filters: e.old.Filter}, nil
+	s := start{base: hash, plan: base.Plan, mode: mode, decidesAgain: hasOtherRule || e.a.Stored.Pipeline != ""}
+	if !base.KeepsRecords() {
+		s.filters = e.old.Filter
+	}
+	return s, nil
 }
 
 // hasSameMask compares the keys themselves, because a key may have moved to another secret store.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"strings"
 
 	"cohort/coordinator/wire"
@@ -12,6 +13,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/value"
+	"cohort/worker/task"
 )
 
 // storedRules says how the records of an earlier extraction are converted to the form of this run's records.
@@ -92,9 +94,12 @@ func (c *storedConverter) convertRecord(e *dataplane.Event) {
 		e.Item = ""
 	}
 	e.Item = value.Name(e.Item)
-	if c.rules.AsOldest {
+	switch {
+	case c.rules.AsOldest && e.State == dataplane.Moved: // the record that has moved the answer is erased, so no read finds it again
+		e.Updated = math.MaxInt64
+	case c.rules.AsOldest:
 		e.Updated = lake.OldestRevision
-	} else if c.rules.ScalesRevisions {
+	case c.rules.ScalesRevisions:
 		e.Updated = decision.ScaleRevision(e.Updated)
 	}
 	if e.State.IsMarker() {
@@ -155,9 +160,15 @@ func readStored(ctx context.Context, c *config, from *lake.Extraction, add func(
 }
 
 // findCorrected returns the answers of an earlier extraction that are moved or withdrawn under the job's current rule for moves.
+// The caller deletes them, so it is an error if that rule only guesses.
 func findCorrected(ctx context.Context, c *config, from lake.Extraction) (lake.Moves, error) {
-	from.MoveRule = c.format.MoveRule
-	return from.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir)
+	from.MoveRule = moveRuleOf(c.s.Columns, c.levels)
+	corrected, err := from.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir)
+	if err == nil && corrected.Answers > 0 && from.MoveRule == decision.MoveAccounts {
+		err = task.Inputf("the edit of data.columns.updated would make the move of %d answers to other students final. Set "+
+			"data.columns.id_unique to true if accounts were merged, or to false if students share IDs", corrected.Answers)
+	}
+	return corrected, err
 }
 
 func addAll(events []dataplane.Event, add func(dataplane.Event) error) error {

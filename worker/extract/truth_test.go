@@ -85,7 +85,9 @@ func (w *truth) write(a *trueAnswer) {
 }
 
 func (w *truth) answer(student, id, item string) *trueAnswer {
-	a := &trueAnswer{student: student, id: id, item: item, school: w.draw("school", 3), skills: w.drawSkills(), grade: w.draw("", 2), time: w.now}
+	a := &trueAnswer{
+		student: student, id: id, item: item, school: w.draw("school", 3), skills: w.drawSkills(), grade: w.draw("", 2), time: w.now,
+	}
 	w.answers = append(w.answers, a)
 	w.write(a)
 	return a

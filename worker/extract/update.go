@@ -75,7 +75,9 @@ func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
 		p.Notes = converter.notes
 		return p, nil
 	}
-	return &team.Pass[updateRequest, updatedPart]{Env: env, Name: "writing the dataset", BytesPerEvent: team.RewriteBytesPerEvent, Compute: compute}
+	return &team.Pass[updateRequest, updatedPart]{
+		Env: env, Name: "writing the dataset", BytesPerEvent: team.RewriteBytesPerEvent, Compute: compute,
+	}
 }
 
 // erasedStudents loads the list of erased students once for all parts.

@@ -49,12 +49,11 @@ func allTasks() task.Table {
 
 // stageRunner runs stages on a blob store in memory.
 type stageRunner struct {
-	t     *testing.T
-	env   task.Env
-	log   bytes.Buffer
-	seen  []wire.Progress
-	at    int64 // time of the run, Unix milliseconds
-	level int   // the cluster's feature level in extractDir
+	t    *testing.T
+	env  task.Env
+	log  bytes.Buffer
+	seen []wire.Progress
+	at   int64 // time of the run, Unix milliseconds
 }
 
 func newStageRunner(t *testing.T) *stageRunner {

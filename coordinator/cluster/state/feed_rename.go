@@ -51,7 +51,8 @@ func (v *View) continuesFeed(facts wire.RunFacts, feed *wire.Feed) bool {
 	return feeder.extract == nil || feedrule.Continues(facts, feeder.facts)
 }
 
-// takeOverFeed lets a renamed pipeline feed a model, after its run has shown that it has the feeding pipeline's answers.
+// takeOverFeed lets a renamed pipeline feed a model, after its run has shown that it has the feeding pipeline's answers. That count
+// ignores hidden answers, so it does not make a set of stored answers shared.
 func (t *tx) takeOverFeed(feed *wire.Feed, pipeline string) {
 	if !t.view().hasAnswerSets() {
 		t.markShared(t.view().findLastReading(feed.Pipeline).stored)

@@ -17,7 +17,8 @@ func findMissingMaskKeys(in Input, add func(string, problem)) {
 			add(jobfile.WhenMaskKey, problem{
 				key: d.Model + "/" + id, labels: map[string]string{"model": d.Model, "coordinator": id},
 				text: fmt.Sprintf("coordinator %s lacks the mask key of model %s, so students' exported answers are missing or outdated while it leads", id, d.Model),
-				todo: `Use the same mask.key in all job files and coordinator configurations, then run or restart what you changed. See "cohort docs operations"`,
+				todo: `Use the same mask.key in all job files and coordinator configurations, then run or restart what you changed. ` +
+					`See "cohort docs operations"`,
 			})
 		}
 	}

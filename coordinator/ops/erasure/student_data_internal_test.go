@@ -90,5 +90,5 @@ func TestFind_SearchesRevisions(t *testing.T) {
 	r.expect("datasets", found[0].Datasets, []string{x.Written})
 	data, err := r.exportStudent("ada")
 	r.check(err)
-	r.expect("answers", data.Answers, []wire.StoredAnswer{{Time: 2, Item: "q1", Skill: "k", Datasets: []string{"revisions of daily"}}})
+	r.expect("answers", data.Answers, []wire.StoredAnswer{{Time: 2, Item: "q1", Skill: "k", Datasets: []string{"stored answers of daily"}}})
 }

@@ -1,0 +1,99 @@
+package extract
+
+import (
+	"slices"
+	"testing"
+
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/settings"
+)
+
+func dropStudent(student string) settings.Filter {
+	return settings.Filter{Column: "user", Drop: []string{student}}
+}
+
+func withoutStudent(records []record, student string) []record {
+	return slices.DeleteFunc(slices.Clone(records), func(r record) bool { return r.Student == student })
+}
+
+func TestFilter_KeepsOtherSkillsHiddenAfterAnotherEdit(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.send(withSecondSkill(week(1), 0))
+	p.extract()
+	p.settings.Filter = []settings.Filter{{Column: "skill", Keep: []string{"reading"}}}
+	p.extract()
+	p.expireLake()
+	p.send(withSecondSkill(week(2), 0))
+
+	p.settings.Filter = append(p.settings.Filter, dropStudent("nobody"))
+
+	p.expectEvents(p.extract(), edited(slices.Concat(week(1), week(2)), func(r *record) { r.Skill = "reading" }))
+}
+
+func TestFilter_RemembersWhatAHiddenRowHasPassed(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "updated")
+	p.send(week(1))
+	p.extract()
+	p.settings.Filter = []settings.Filter{dropStudent("u7")}
+	p.extract()
+	p.settings.Filter = append(dropIDs(7), dropStudent("u7"))
+	p.extract()
+	p.expireLake()
+	p.send(week(2))
+
+	p.settings.Filter = dropIDs(7)
+
+	p.expectEvents(p.extract(), slices.Concat(week(1)[:7], week(1)[8:], week(2)))
+}
+
+func TestFilter_ContinuesAfterAllHiddenAnswersAreErased(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.send(week(1))
+	p.extract()
+	p.settings.Filter = []settings.Filter{dropStudent("u7")}
+	p.extract()
+	p.erase("u7")
+
+	p.settings.Filter = nil
+	p.settings.Columns.Order = "time"
+	r := p.extract()
+
+	p.expectResult(r, `"events":152`, true)
+	p.expectResult(r, hiddenReason, false)
+}
+
+func TestFilter_AppliesToAValidatedAncestorFromBeforeTheUpgrade(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.level = featurelevel.StoredRecords - 1
+	p.send(week(1))
+	p.mustSucceed(p.runPipeline())
+	p.expireLake()
+	p.send(week(2))
+	p.mustSucceed(p.runPipeline())
+	p.level = featurelevel.StoredRecords
+	p.settings.Filter = []settings.Filter{dropStudent("u7")}
+	p.send(mistagged(week(3)))
+	p.extract()
+
+	writeLakeFile(t, p.settings, 100_000+p.sent, recordsAsCSV(week(3)))
+
+	p.expectEvents(p.extract(), withoutStudent(slices.Concat(week(1), week(2), week(3)), "u7"))
+}
+
+func TestFilter_DropsWholeAnswersBeforeTheUpgrade(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.level = featurelevel.StoredRecords - 1
+	p.send(withSecondSkill(week(1), 0))
+	p.extract()
+	p.expireLake()
+	p.send(week(2))
+
+	p.settings.Filter = []settings.Filter{{Column: "skill", Drop: []string{"reading"}}}
+
+	p.expectEvents(p.extract(), week(2))
+}
