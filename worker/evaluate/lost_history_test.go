@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/worker/loss"
 	"cohort/worker/task"
@@ -87,6 +88,38 @@ func TestEvaluate_CountsLostAnswersOnceInAnyTeam(t *testing.T) {
 		if reads := blobs.reads[changed]; reads != 1 {
 			t.Errorf("%d members read a changed part of production's dataset %d times, want once", members, reads)
 		}
+	}
+}
+
+func TestEvaluate_DoesNotCountWithdrawnAnswersAsLost(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, nil)
+	events := timedLog(30, byAbility)
+	production := runTimed(r, events, dktModel, nil)
+	run := runTimed(r, events[:len(events)-45], dktModel, production)
+	records := lake.NewEvents()
+	defer records.Close()
+	for _, e := range events[len(events)-40:] {
+		if err := records.Add(e.Marker(dataplane.Withdrawn)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, written, err := lake.WriteDataset(t.Context(), r.blobs, records, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	x := &lake.Extraction{Dataset: run["validate"].Outputs["dataset"], Written: written, Omitted: decision.Omitted{Markers: 40}}
+	a := run.assign(r, timedStage(r, dktModel, stagekind.Evaluate), production)
+	if a.Stage.Inputs["extraction"], err = lake.WriteExtraction(t.Context(), r.blobs, x); err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := Evaluate(t.Context(), timedEnv(r), a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(&wire.LostHistory{Students: 1, Answers: 5}, got.Evaluation.LostHistory); diff != "" {
+		t.Errorf("lost history (-want +got):\n%s", diff)
 	}
 }
 

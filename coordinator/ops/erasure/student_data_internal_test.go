@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 )
 
@@ -91,4 +92,27 @@ func TestFind_SearchesRevisions(t *testing.T) {
 	data, err := r.exportStudent("ada")
 	r.check(err)
 	r.expect("answers", data.Answers, []wire.StoredAnswer{{Time: 2, Item: "q1", Skill: "k", Datasets: []string{"stored answers of daily"}}})
+}
+
+func TestStudentData_HasHiddenAnswersButNoMarkers(t *testing.T) {
+	t.Parallel()
+	r := newStoredRuns(t, wire.FeatureLevel)
+	hidden := dataplane.Event{Student: r.masker.Mask("ada"), ID: "1", Time: 1, Item: "q1", Skill: "k", State: dataplane.Hidden}
+	excluded := dataplane.Event{Student: hidden.Student, ID: "2", Time: 2, Item: "q2", State: dataplane.Excluded}
+	records := lake.NewEvents()
+	defer records.Close()
+	r.check(records.Add(hidden))
+	r.check(records.Add(excluded))
+	_, written, err := lake.WriteDataset(t.Context(), r.Blobs, records, r.masker.Fingerprint())
+	r.check(err)
+	x := &lake.Extraction{Dataset: r.importAnswers("ben/q1"), Written: written, Omitted: decision.Omitted{Hidden: 1, Markers: 1}}
+	hash, err := lake.WriteExtraction(t.Context(), r.Blobs, x)
+	r.check(err)
+	r.runJob(wire.TaskResult{Outputs: namedHashes{"extraction": hash}}, wire.Stage{Kind: stagekind.Extract})
+
+	data, err := r.exportStudent("ada")
+	r.check(err)
+
+	want := wire.StoredAnswer{ID: "1", Time: 1, Item: "q1", Skill: "k", Datasets: []string{"stored answers of daily"}}
+	r.expect("answers", data.Answers, []wire.StoredAnswer{want})
 }
