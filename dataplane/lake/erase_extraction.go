@@ -49,10 +49,14 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 	changed.Written = written
 	if written == changed.Dataset {
 		changed.Written = ""
-		changed.Omitted = decision.Omitted{}
 	}
 	if err := e.dropMovesToErased(ctx, x, &changed); err != nil {
 		return "", err
+	}
+	if x.KeepsRecords() && x.HasOmitted() && !e.IsIncomplete(changed.Written) {
+		if changed.Omitted, err = changed.countOmitted(ctx, e.blobs); err != nil {
+			return "", err
+		}
 	}
 	return WriteExtraction(ctx, e.blobs, &changed)
 }
@@ -87,9 +91,6 @@ func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) 
 		return err
 	}
 	changed.Moved -= int64(len(revisions))
-	if x.KeepsRecords() {
-		changed.Omitted.Markers += int64(len(revisions))
-	}
 	isMarked := map[studentAnswer]bool{}
 	changed.Written, err = e.rewriteAll(ctx, records, false, func(record *dataplane.Event) (stays bool) {
 		answer := studentAnswer{record.Student, decision.MatchKey(record)}

@@ -42,6 +42,32 @@ func (e *Extraction) ReadCorrected(ctx context.Context, b Blobs, dir string) (Mo
 	return corrected, nil
 }
 
+// countOmitted returns the value of Omitted for the records in Written.
+func (e *Extraction) countOmitted(ctx context.Context, b Blobs) (total decision.Omitted, err error) {
+	if e.Written == "" {
+		return total, nil
+	}
+	moves, err := e.readMoves(ctx, b, "")
+	if err != nil {
+		return total, err
+	}
+	records, err := ReadManifest(ctx, b, e.Written)
+	if err != nil {
+		return total, err
+	}
+	for k := range records.Parts {
+		err := records.ReadPartStudents(ctx, b, k, func(student []dataplane.Event) error {
+			_, omitted := decision.Policy{}.Decide(student, moves)
+			total.Add(omitted)
+			return nil
+		})
+		if err != nil {
+			return total, err
+		}
+	}
+	return total, nil
+}
+
 // readMoves returns the answers in Written that have moved. It spills to dir.
 func (e *Extraction) readMoves(ctx context.Context, b Blobs, dir string) (Moves, error) {
 	if e.Moved == 0 || e.Written == "" {

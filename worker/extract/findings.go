@@ -13,7 +13,7 @@ import (
 
 const (
 	replacedReason  = "a newer record of the answer replaces it"
-	withdrawnReason = "withdrawn by a newer record that the job excludes"
+	withdrawnReason = "withdrawn by a newer record that was excluded when it was read"
 	hiddenReason    = "stored, but hidden by data.filter"
 
 	keepSkillsAdvice = "If the source has one row per skill, remove data.columns.updated to keep all skills, or name a column " +
@@ -99,4 +99,13 @@ func (f revisionFindings) warnOfGuessedMoves() (all []string) {
 			"students keep these answers, because data.columns.id is not unique across students", f.moves.Refused))
 	}
 	return all
+}
+
+// warnOfUnusedIDUnique warns if the job expects answers to move, although their records have no order.
+func warnOfUnusedIDUnique(c *config) []string {
+	if moveRuleOf(c.s.Columns, c.levels) != decision.MoveRows || c.format.RevisedBy != "" || c.source.Kind == "postgres" {
+		return nil
+	}
+	return []string{"data.columns.id_unique has no effect without data.columns.updated, so an answer that has moved to another student or " +
+		"item counts twice. Map the column with the time of a record's change"}
 }

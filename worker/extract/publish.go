@@ -83,6 +83,7 @@ func checkOutcome(ctx context.Context, c *config, o outcome, e *lake.Extraction)
 	return slices.Concat(
 		p.checkPlausibility(rows.mapped(), o.dataset), warnOfRowSelection(c, rows), warnOfTombstones(e.Dropped), warnOfOverlap(c, rows.history),
 		rows.warnings, warnOfAcceptedGap(c, rows), lostSkills, o.decided.warnings(c.s.Columns), retries, warnOfSites(c, rows.mapped(), e),
+		warnOfUnusedIDUnique(c),
 	), nil
 }
 

@@ -48,21 +48,22 @@ func TestFilter_RemembersWhatAHiddenRowHasPassed(t *testing.T) {
 	p.expectEvents(p.extract(), slices.Concat(week(1)[:7], week(1)[8:], week(2)))
 }
 
-func TestFilter_ContinuesAfterAllHiddenAnswersAreErased(t *testing.T) {
+func TestFilter_DoesNotCountErasedAnswersAsHidden(t *testing.T) {
 	t.Parallel()
-	p := newRevisedSeries(t, "lake", "")
-	p.send(week(1))
-	p.extract()
-	p.settings.Filter = []settings.Filter{dropStudent("u7")}
-	p.extract()
-	p.erase("u7")
+	for _, updated := range []string{"", "updated"} {
+		p := newRevisedSeries(t, "lake", updated)
+		p.send(week(1))
+		p.extract()
+		p.settings.Filter = []settings.Filter{dropStudent("u7")}
+		p.expectResult(p.extract(), hiddenReason, true)
 
-	p.settings.Filter = nil
-	p.settings.Columns.Order = "time"
-	r := p.extract()
+		p.erase("u7")
+		p.expectResult(p.extract(), hiddenReason, false)
 
-	p.expectResult(r, `"events":152`, true)
-	p.expectResult(r, hiddenReason, false)
+		p.settings.Filter = nil
+		p.settings.Columns.Order = "time"
+		p.expectResult(p.extract(), `"events":152`, true)
+	}
 }
 
 func TestFilter_AppliesToAValidatedAncestorFromBeforeTheUpgrade(t *testing.T) {

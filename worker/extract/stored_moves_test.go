@@ -63,3 +63,23 @@ func TestMoves_DoNotBecomeFinalOnAGuess(t *testing.T) {
 	p.settings.Columns.IDUnique = new(false)
 	p.expectEvents(p.extract(), slices.Concat(week(1), resentBy("merged"), week(2)))
 }
+
+func TestMoves_OutliveAMisspeltColumnOfRevisions(t *testing.T) {
+	t.Parallel()
+	p := newMergedSeries(t, new(true))
+
+	p.settings.Columns.Updated = "changed"
+	_, err := p.tryExtract()
+
+	p.expectError(err, `column "changed" has no value in any row, so earlier corrections would be undone`)
+}
+
+func TestMoves_WithoutRevisionsCauseAWarning(t *testing.T) {
+	t.Parallel()
+	for updated, want := range map[string]bool{"": true, "updated": false} {
+		p := newRevisedSeries(t, "lake", updated)
+		p.settings.Columns.IDUnique = new(true)
+		p.send(week(1))
+		p.expectResult(p.extract(), "data.columns.id_unique has no effect", want)
+	}
+}
