@@ -29,10 +29,10 @@ const previewAnswers = 10
 
 // importPreview is the JSON output of "data import --preview".
 type importPreview struct {
-	Layout  string                `json:"layout,omitempty"`
-	Columns jobfile.Columns       `json:"columns"`
+	Layout  string                  `json:"layout,omitempty"`
+	Columns jobfile.Columns         `json:"columns"`
 	First   []extract.PreviewAnswer `json:"first_answers"`
-	Dataset datasetResult         `json:"dataset"`
+	Dataset datasetResult           `json:"dataset"`
 
 	datasetID string
 }

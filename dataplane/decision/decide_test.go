@@ -8,6 +8,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/decision"
+	"cohort/dataplane/lake"
 )
 
 func TestPolicy_DecidesAnswers(t *testing.T) {
@@ -25,7 +26,7 @@ func TestPolicy_DecidesAnswers(t *testing.T) {
 	type events = []dataplane.Event
 	for name, c := range map[string]struct {
 		policy        decision.Policy
-		moves         decision.Moves
+		moves         lake.Moves
 		records, want events
 		omitted       decision.Omitted
 	}{
@@ -35,7 +36,7 @@ func TestPolicy_DecidesAnswers(t *testing.T) {
 		"equal marker": {records: events{marker(dataplane.Excluded, 5), answer}, want: events{answer}, omitted: decision.Omitted{Markers: 1}},
 		"table's row":  {records: events{marker(dataplane.Withdrawn, 0)}, omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
 		"moved item": {
-			moves:   decision.Moves{Keys: map[string][]dataplane.AnswerKey{"ann": {{ID: "7", Item: "12"}}}},
+			moves:   lake.Moves{Keys: map[string][]dataplane.AnswerKey{"ann": {{ID: "7", Item: "12"}}}},
 			records: events{answer, otherItem}, want: events{otherItem},
 		},
 		"constants": {

@@ -13,9 +13,6 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// Moves lists the answers that a newer record has given to another student or item.
-type Moves = decision.Moves
-
 // ownerBuckets is the number of groups of IDs, of which only one is in memory at a time.
 const ownerBuckets = 256
 

@@ -1,4 +1,4 @@
-package decision
+package lake
 
 import (
 	"cmp"
@@ -6,36 +6,24 @@ import (
 	"strings"
 
 	"cohort/dataplane"
-)
-
-// MoveRule says when a newer record takes an answer from another student or item. The values are stored.
-type MoveRule string
-
-// From feature level 27, data.columns.id_unique selects the rule.
-const (
-	// MoveIfUnique gives an answer to the student who has the newest record with its ID, item and time, if IDs look unique across
-	// students. It is the rule of feature level 26.
-	MoveIfUnique MoveRule = ""
-	// MoveAccounts is like MoveIfUnique, but moves a student's answers only if all of them go to one other student.
-	MoveAccounts MoveRule = "accounts"
-	// MoveRows lets a newer record with the same ID and time replace an answer, whatever its student and item.
-	MoveRows MoveRule = "rows"
-	// MoveNothing keeps every answer with its student and item.
-	MoveNothing MoveRule = "nothing"
+	"cohort/dataplane/decision"
 )
 
 // Moves lists the answers that a newer record has given to another student or item.
 type Moves struct {
-	// From has the sorted IDs of the answers that each student has lost under MoveIfUnique.
+	// From has the sorted IDs of the answers that each student has lost under decision.MoveIfUnique.
 	From map[string][]string
-	// Keys has the sorted keys of the answers that each student has lost under another rule; see MatchKey.
+	// Keys has the sorted keys of the answers that each student has lost under another rule; see decision.MatchKey.
 	Keys    map[string][]dataplane.AnswerKey
 	Answers int64 // number of answers in From and Keys
-	// Refused counts the answers that look moved, but stay. Under MoveAccounts, these are the answers that MoveRows would remove.
+	// Refused counts the answers that look moved, but stay. Under decision.MoveAccounts, these are the answers that
+	// decision.MoveRows would remove.
 	Refused int64
-	// Reused counts the IDs whose answers have different times, under MoveRows. All of these answers stay.
+	// Reused counts the IDs whose answers have different times, under decision.MoveRows. All of these answers stay.
 	Reused int64
 }
+
+var _ decision.Moves = Moves{}
 
 // Remove removes the moved answers from a student's events, in place. It keeps markers.
 func (m Moves) Remove(events []dataplane.Event) []dataplane.Event {
@@ -51,7 +39,7 @@ func (m Moves) Remove(events []dataplane.Event) []dataplane.Event {
 
 func (m Moves) has(e dataplane.Event) bool {
 	_, hasID := slices.BinarySearch(m.From[e.Student], e.ID)
-	_, hasKey := slices.BinarySearchFunc(m.Keys[e.Student], MatchKey(&e), compareKeys)
+	_, hasKey := slices.BinarySearchFunc(m.Keys[e.Student], decision.MatchKey(&e), compareMatchKeys)
 	return (hasID || hasKey) && !e.State.IsMarker()
 }
 
@@ -61,24 +49,24 @@ func (m Moves) Sort() {
 		slices.Sort(ids)
 	}
 	for _, keys := range m.Keys {
-		slices.SortFunc(keys, compareKeys)
+		slices.SortFunc(keys, compareMatchKeys)
 	}
 }
 
-func compareKeys(a, b dataplane.AnswerKey) int {
+func compareMatchKeys(a, b dataplane.AnswerKey) int {
 	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Item, b.Item), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Order, b.Order))
 }
 
 // AddWithdrawn adds the answers that a student's markers have withdrawn or replaced. Call Sort afterwards.
 func (m Moves) AddWithdrawn(records []dataplane.Event) {
-	markers := FindMarkers(records)
+	markers := decision.FindMarkers(records)
 	for k := range records {
 		e := &records[k]
 		replacesAnswer := e.State == dataplane.Withdrawn || e.State == dataplane.Moved
 		if !replacesAnswer && !markers.Withdraws(e) {
 			continue
 		}
-		key := MatchKey(e)
+		key := decision.MatchKey(e)
 		key.ID = strings.Clone(key.ID)
 		key.Item = strings.Clone(key.Item)
 		student := strings.Clone(e.Student)
