@@ -111,7 +111,7 @@ func TestInteropChangingTable_DeletedRowsStayUntilErased(t *testing.T) {
 func TestInteropChangingTable_BackfillUsesStoredAnswers(t *testing.T) {
 	c := startChangingTable(t, "schedule: {cron: '0 0 29 2 *', zone: UTC}")
 	c.command("schedule", "pause", "changing")
-	c.expectCounts(answerCounts{Events: 784, Read: 800, Lost: 16}, c.file, "data.filter=[{column: user, drop: [u0]}]")
+	c.expectCounts(answerCounts{Events: 784, Read: 800}, c.file, "data.filter=[{column: user, drop: [u0]}]")
 	c.execute("DELETE FROM log WHERE id <= 300")
 	c.insert(800, 900)
 

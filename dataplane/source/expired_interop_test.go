@@ -77,6 +77,7 @@ func expiredRecords(t *testing.T, broker *servers.Kafka) {
 	send(800, 900)
 	twoBrokers := fmt.Sprintf("source.kafka.brokers=[%q, %q]", broker.Plain, strings.Replace(broker.Plain, "127.0.0.1", "localhost", 1))
 	p.expectCounts(answerCounts{Events: 900, Read: 100}, file, twoBrokers)
+	p.expectCounts(answerCounts{Events: 900, Read: 100}, file) // the experiment has continued only its own copy
 	p.expectFailure("would lose 300 earlier answers", file, "data.columns.elapsed_unit=s")
 
 	send(900, 1000)
@@ -107,6 +108,7 @@ func TestInteropSources_KeepAnswersOfPrunedTable(t *testing.T) {
 	p.expectReproduction("tutor@1", true)
 	p.expectFailure("would lose 300 earlier answers", file, "source.postgres.url=env:OTHER_URL")
 	p.expectCounts(answerCounts{Events: 800, Read: 500}, file, "source.postgres.batch=50")
+	p.expectCounts(answerCounts{Events: 800, Read: 500}, file) // the experiment has continued only its own copy
 	log.Copy(t, db, 800, 900)
 	p.expectCounts(answerCounts{Events: 900, Read: 100}, file)
 
