@@ -77,8 +77,8 @@ func tunedResult(study tune.Study, trials map[string]wire.Trial) (result wire.Tu
 	}
 	number, value, ok := study.Best(results)
 	if !ok {
-		return result, task.Inputf(`tune: all of the study's %d trials failed; "tune trials" shows why, and "job retry --from tune" runs them again`,
-			len(failed))
+		return result, task.Inputf(`tune: all of the study's %d trials failed; "tune trials" shows why, `+
+			`and "job retry --from tune" runs them again`, len(failed))
 	}
 	result.Number = number
 	result.Value = value
