@@ -27,7 +27,8 @@ func adviseOnSites(found table.AccountFindings, isFile bool) string {
 	if isFile {
 		return fmt.Sprintf("set data.columns.student to '%s', which changes the student IDs", found.Student)
 	}
-	return fmt.Sprintf("set data.columns.student to a column that includes the site, or select one site with data.filter on %s", found.SiteColumn)
+	return fmt.Sprintf("set data.columns.student to a column that includes the site, or select one site with data.filter on %s",
+		found.SiteColumn)
 }
 
 // addSites returns the value of lake.Extraction.Sites, given that of the earlier runs.

@@ -32,8 +32,8 @@ type config struct {
 	format lake.Extraction
 }
 
-// resolve returns the configuration of a request.
-func resolve(ctx context.Context, q request) (c *config, err error) {
+// resolveConfig returns the configuration of a request.
+func resolveConfig(ctx context.Context, q request) (c *config, err error) {
 	c = &config{a: q.a, start: q.start, leader: q.leader, source: q.settings.Source, course: q.settings.Attempts}
 	if c.bounds, err = boundsOf(c.source); err != nil {
 		return nil, err

@@ -37,7 +37,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (wire.Task
 		case readsCleaned(a) && s.Source.Kind == "":
 			return passOnCleaned(ctx, env, a)
 		case readsCleaned(a):
-			return extract(ctx, q)
+			return extractDataset(ctx, q)
 		case a.Stored == nil || s.Source.Kind == "":
 			return extractAndCompareRules(ctx, q)
 		}
@@ -46,9 +46,9 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (wire.Task
 	return team.Lead(ctx, env, a, lead, newUpdatePass(env))
 }
 
-// extract takes a request through the steps of an extraction. Each step returns a value that later steps only read.
-func extract(ctx context.Context, q request) (r wire.TaskResult, err error) {
-	c, err := resolve(ctx, q)
+// extractDataset takes a request through the steps of an extraction. Each step returns a value that later steps only read.
+func extractDataset(ctx context.Context, q request) (r wire.TaskResult, err error) {
+	c, err := resolveConfig(ctx, q)
 	if err != nil {
 		return r, err
 	}
@@ -75,5 +75,5 @@ func extract(ctx context.Context, q request) (r wire.TaskResult, err error) {
 	if err != nil {
 		return r, err
 	}
-	return publish(ctx, c, outcome{rows: rows, decided: answers.decided, dataset: dataset})
+	return publishOutcome(ctx, c, outcome{rows: rows, decided: answers.decided, dataset: dataset})
 }

@@ -108,7 +108,8 @@ func warnOfOverlap(c *config, history *historyReading) []string {
 	if c.s.Columns.ID != "" {
 		advice = "Check that data.columns.id names the column that has the IDs of the attempts"
 	}
-	return []string{fmt.Sprintf("some answers in %s %s (answers: %d, students: %d). They are kept, and count twice if they were also sent as attempts. %s",
+	return []string{fmt.Sprintf("some answers in %s %s (answers: %d, students: %d). "+
+		"They are kept, and count twice if they were also sent as attempts. %s",
 		cmp.Or(c.s.File, "data.events"), cause, j.undecided, j.undecidedStudents, advice)}
 }
 

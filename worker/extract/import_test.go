@@ -45,7 +45,8 @@ func TestImport_ProducesDatasetThatCanBeSharded(t *testing.T) {
 	}
 	again := newStageRunner(t)
 	in["events"], in["folds"] = again.put(events), again.put("user,fold\nann,1\nbob,2\ncy,3\n")
-	if other, err := again.run(stagekind.Import, importSettings(), in); err != nil || other.Outputs["dataset"] != d.ID || other.Outputs["folds"] != r.Outputs["folds"] {
+	other, err := again.run(stagekind.Import, importSettings(), in)
+	if err != nil || other.Outputs["dataset"] != d.ID || other.Outputs["folds"] != r.Outputs["folds"] {
 		t.Errorf("the same files gave %v, then %v (%v)", r.Outputs, other.Outputs, err)
 	}
 	sharded, err := b.run(stagekind.Shard, wire.ShardSettings{MultiSkill: "combine", Shards: 4}, r.Outputs)

@@ -25,7 +25,7 @@ func findMovedRows(
 ) (hasMoved map[rowKey]bool, err error) {
 	hasMoved = map[rowKey]bool{} // has a key for each missing answer
 	err = pairs(func(stored, current []dataplane.Event) error {
-		for _, e := range unmatched(stored, current, keyOf) {
+		for _, e := range findUnmatchedEvents(stored, current, keyOf) {
 			if e.ID != "" && !e.State.IsMarker() {
 				hasMoved[rowKey{strings.Clone(e.ID), e.Time}] = false
 			}
@@ -37,7 +37,7 @@ func findMovedRows(
 	}
 	err = pairs(func(stored, current []dataplane.Event) error {
 		if !isUnique {
-			current = unmatched(current, stored, keyOf)
+			current = findUnmatchedEvents(current, stored, keyOf)
 		}
 		for k := range current {
 			if _, isMissing := hasMoved[rowKeyOf(&current[k])]; isMissing {
@@ -49,8 +49,10 @@ func findMovedRows(
 	return hasMoved, err
 }
 
-// unmatched returns the events whose keys none of the other events has.
-func unmatched(events, others []dataplane.Event, keyOf func(*dataplane.Event) dataplane.AnswerKey) (found []dataplane.Event) {
+// findUnmatchedEvents returns the events whose keys none of the other events has.
+func findUnmatchedEvents(
+	events, others []dataplane.Event, keyOf func(*dataplane.Event) dataplane.AnswerKey,
+) (found []dataplane.Event) {
 	known := make(map[dataplane.AnswerKey]bool, len(others))
 	for k := range others {
 		known[keyOf(&others[k])] = true

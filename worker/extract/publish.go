@@ -22,8 +22,8 @@ type outcome struct {
 	dataset writtenDataset
 }
 
-// publish checks the dataset, stores the rejected rows and the extraction's manifest, and returns the task's result.
-func publish(ctx context.Context, c *config, o outcome) (r wire.TaskResult, err error) {
+// publishOutcome checks the dataset, stores the rejected rows and the extraction's manifest, and returns the task's result.
+func publishOutcome(ctx context.Context, c *config, o outcome) (r wire.TaskResult, err error) {
 	e := describeExtraction(c, o)
 	warnings, err := checkOutcome(ctx, c, o, e)
 	if err != nil {
@@ -45,7 +45,7 @@ func publish(ctx context.Context, c *config, o outcome) (r wire.TaskResult, err 
 	r.Dataset = datasetRecord(e.Dataset, c.s.Name, m, cmp.Or(e.StudentSites, studentSites(o.rows.mapped(), c.levels)))
 
 	read := o.rows.reader.Stats
-	result := summarize(e, m, firstReject(o.rows.rejects))
+	result := summarizeExtraction(e, m, firstReject(o.rows.rejects))
 	result.Read = read.Rows
 	result.Dropped = read.Dropped
 	result.ReadAs = o.rows.mapped().Forms()

@@ -12,8 +12,8 @@ import (
 	"cohort/worker/task"
 )
 
-const deletedRowsWarning = `the table no longer has any answers of %d of the dataset's students. To erase a student, run "cohort student forget". ` +
-	`To drop the answers of all deleted rows, set "mode: full" in source.postgres`
+const deletedRowsWarning = `the table no longer has any answers of %d of the dataset's students. ` +
+	`To erase a student, run "cohort student forget". To drop the answers of all deleted rows, set "mode: full" in source.postgres`
 
 // carriedOver counts the stored records that a reread keeps.
 type carriedOver struct {

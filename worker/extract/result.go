@@ -43,8 +43,8 @@ type extractResult struct {
 	Stored   bool  `json:"stored,omitempty"` // the source was not read; the dataset was stored earlier
 }
 
-// summarize returns the parts of a result that follow from an extraction's manifests. first is the first rejected row, or nil.
-func summarize(e *lake.Extraction, m *lake.Manifest, first *lake.Reject) extractResult {
+// summarizeExtraction returns the parts of a result that follow from an extraction's manifests. first is the first rejected row, or nil.
+func summarizeExtraction(e *lake.Extraction, m *lake.Manifest, first *lake.Reject) extractResult {
 	return extractResult{
 		importResult: importResult{
 			ID: e.Dataset, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows,

@@ -46,7 +46,7 @@ func storedResult(ctx context.Context, b lake.Blobs, outputs map[string]string, 
 			return r, err
 		}
 	}
-	result := summarize(e, m, nil)
+	result := summarizeExtraction(e, m, nil)
 	result.ID = outputs["dataset"]
 	result.Warnings = warnings
 	result.Stored = true

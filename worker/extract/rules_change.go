@@ -35,7 +35,7 @@ type rulesCheck struct {
 
 // extractAndCompareRules is extract, with a warning if a correction of the reading rules affects the pipeline's data.
 func extractAndCompareRules(ctx context.Context, q request) (wire.TaskResult, error) {
-	r, err := extract(ctx, q)
+	r, err := extractDataset(ctx, q)
 	if err != nil || r.Skip != "" || !q.levels.checkedExports || q.a.Stage.Inputs["recorded"] != "" {
 		return r, err
 	}
@@ -162,7 +162,7 @@ func dryRun(ctx context.Context, q request, rules int, plan *string) (e *lake.Ex
 	q.levels = levelsOf(q.a)
 	q.start = start{}
 	q.leader = nil
-	r, err := extract(ctx, q)
+	r, err := extractDataset(ctx, q)
 	_, isRejected := errors.AsType[*dataplane.InputError](err)
 	switch {
 	case isRejected || r.Skip != "":
