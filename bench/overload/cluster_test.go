@@ -176,6 +176,13 @@ func (c *cluster) call(web *http.Client, method, addr, path, body string) ([]byt
 // term returns the highest Raft term of the coordinators. Each election raises it.
 func (c *cluster) term() int { return slices.Max(c.metric("cohort_raft_term")) }
 
+// workerSession returns the worker's status and session. The session changes when the worker loses its lease.
+func (c *cluster) workerSession() string {
+	nodes, err := c.API.Nodes(c.b.Context())
+	must(c.b, err)
+	return fmt.Sprint(nodes[0].Status, nodes[0].Session)
+}
+
 // metric returns each coordinator's value of an integer metric.
 func (c *cluster) metric(name string) (values []int) {
 	for _, addr := range c.Addrs {

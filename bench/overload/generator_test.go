@@ -14,14 +14,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"cohort/dataplane/support/sleep"
 )
 
 const (
 	requestTimeout = 5 * time.Second // measured from the time at which a request was scheduled to be sent
-	maxConnections = 2000            // per coordinator
-	maxDials       = 64              // concurrent dials per coordinator; more handshakes would saturate the generator's own CPU
 	students       = 100_000         // students who send attempts
 	knownStudents  = 1000            // students whose state is read; they have attempts before the measurement starts
 	skills         = 100
@@ -41,10 +37,13 @@ type generator struct {
 
 // outcomes counts the responses to the requests of one phase.
 type outcomes struct {
-	mu                              sync.Mutex
-	latencies                       []time.Duration // latencies of the responses with status 200
-	shed, timeouts, failed, dialled int
-	attempts                        int // attempts with status 200
+	mu                     sync.Mutex
+	latencies              []time.Duration // latencies of the responses with status 200
+	shed, timeouts, failed int
+	unsent                 int // requests that got no connection in time
+	dialled                atomic.Int64
+	end                    time.Time // if set, later successes are not counted, because the load has stopped by then
+	attempts               int       // attempts with status 200
 }
 
 func (t *outcomes) add(due time.Time, isAttempt bool, status int, err error) {
@@ -53,6 +52,7 @@ func (t *outcomes) add(due time.Time, isAttempt bool, status int, err error) {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded), time.Since(due) > requestTimeout:
 		t.timeouts++
+	case err == nil && status == http.StatusOK && !t.end.IsZero() && time.Now().After(t.end):
 	case err == nil && status == http.StatusOK:
 		t.latencies = append(t.latencies, time.Since(due))
 		if isAttempt {
@@ -63,6 +63,12 @@ func (t *outcomes) add(due time.Time, isAttempt bool, status int, err error) {
 	default:
 		t.failed++
 	}
+}
+
+func (t *outcomes) addUnsent() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unsent++
 }
 
 func (t *outcomes) percentile(p int) time.Duration {
@@ -97,9 +103,20 @@ func (g *generator) dial(ctx context.Context, addr string) (*connection, error) 
 	return &connection{Conn: conn, reader: bufio.NewReader(conn)}, nil
 }
 
-// send sends the next request, and reports whether the connection can be used again.
-func (g *generator) send(c *connection, due time.Time, t *outcomes) bool {
-	n := g.sent.Add(1)
+// request is one try of a request.
+type request struct {
+	number int64     // determines the content, so that a retry sends the same attempt
+	first  time.Time // when the first try was scheduled
+	due    time.Time // when this try was scheduled
+}
+
+func (g *generator) newRequest(due time.Time) request {
+	return request{number: g.sent.Add(1), first: due, due: due}
+}
+
+// send sends a request. It returns the response's status, and whether the connection can be used again.
+func (g *generator) send(c *connection, r request, t *outcomes) (status int, reusable bool) {
+	n := r.number
 	student := n / 2 * 7919 % students
 	header := "Host: cohort\r\n"
 	if g.token != "" {
@@ -114,7 +131,7 @@ func (g *generator) send(c *connection, due time.Time, t *outcomes) bool {
 		c.request = fmt.Appendf(c.request[:0], "GET /v1/students/s%d HTTP/1.1\r\n%s\r\n", student%knownStudents, header)
 	}
 	status, reusable, err := c.roundTrip(time.Now().Add(requestTimeout))
-	t.add(due, isAttempt, status, err)
+	t.add(r.due, isAttempt, status, err)
 	switch {
 	case !isAttempt || status == http.StatusTooManyRequests:
 	case status == http.StatusOK || status == http.StatusAccepted:
@@ -122,7 +139,7 @@ func (g *generator) send(c *connection, due time.Time, t *outcomes) bool {
 	default:
 		g.uncertain.Add(1)
 	}
-	return reusable
+	return status, reusable
 }
 
 func (c *connection) roundTrip(deadline time.Time) (status int, reusable bool, err error) {
@@ -154,75 +171,10 @@ func (g *generator) closedLoop(ctx context.Context, clients int, d time.Duration
 			}
 			defer c.Close() //nolint:errcheck // all responses are read
 			for reusable := true; reusable && time.Now().Before(end); {
-				reusable = g.send(c, time.Now(), t)
+				_, reusable = g.send(c, g.newRequest(time.Now()), t)
 			}
 		})
 	}
 	all.Wait()
 	return t
-}
-
-// pool holds the connections to one coordinator. As in http.Transport, a request that finds no idle connection starts
-// to dial, and then uses whichever connection becomes available first.
-type pool struct {
-	addr                 string
-	due                  chan time.Time // scheduled send times of the requests that are waiting for a connection
-	open, idle, dialling atomic.Int64
-}
-
-// openLoop sends requests at a fixed rate, regardless of the responses. It never retries and never backs off.
-func (g *generator) openLoop(ctx context.Context, rate float64, d time.Duration) *outcomes {
-	t, total := &outcomes{}, int(rate*d.Seconds())
-	pools := make([]*pool, len(g.addrs))
-	for k, addr := range g.addrs {
-		pools[k] = &pool{addr: addr, due: make(chan time.Time, total)}
-	}
-	var all sync.WaitGroup
-	start := time.Now()
-	for k := range total {
-		due := start.Add(time.Duration(float64(k) / rate * float64(time.Second)))
-		if wait := time.Until(due); wait > 0 {
-			sleep.For(ctx, wait)
-		}
-		p := pools[k%len(pools)]
-		if p.idle.Load() <= int64(len(p.due)) && p.open.Load() < maxConnections && p.dialling.Load() < maxDials {
-			p.dialling.Add(1)
-			p.open.Add(1)
-			t.dialled++
-			all.Go(func() { g.serve(ctx, p, t) })
-		}
-		p.due <- due
-	}
-	for _, p := range pools {
-		close(p.due)
-	}
-	all.Wait()
-	for _, p := range pools {
-		t.timeouts += len(p.due) // these requests never got a connection
-	}
-	return t
-}
-
-// serve opens a connection, and sends the pool's requests until the connection fails or the phase ends.
-func (g *generator) serve(ctx context.Context, p *pool, t *outcomes) {
-	defer p.open.Add(-1)
-	c, err := g.dial(ctx, p.addr)
-	p.dialling.Add(-1)
-	if err != nil {
-		return // the request takes another connection, or times out
-	}
-	defer c.Close() //nolint:errcheck // all responses are read
-	for {
-		p.idle.Add(1)
-		due, ok := <-p.due
-		p.idle.Add(-1)
-		switch {
-		case !ok:
-			return
-		case time.Since(due) >= requestTimeout:
-			t.add(due, false, 0, os.ErrDeadlineExceeded)
-		case !g.send(c, due, t):
-			return
-		}
-	}
 }

@@ -27,10 +27,15 @@ var (
 	leaderOnly = flag.Bool("leader", false, "send all requests to the leader instead of to each coordinator in turn")
 	clusterCPU = flag.Int("cluster-cpu", 0, "the CPU to which the nodes are pinned")
 	showLogs   = flag.Bool("logs", false, "print the nodes' logs after a failure")
+
+	retries        = flag.Bool("retries", false, "retry rejected requests after Retry-After plus jitter")
+	maxConnections = flag.Int64("connections", 500, "maximum number of connections to each coordinator")
+	poolTimeout    = flag.Duration("pool-timeout", 500*time.Millisecond, "how long a request waits for a connection")
 )
 
 // The targets that the cluster must meet at each load. minMedian and minWorst are the minimum goodput of the median run
-// and of the worst run, as a fraction of the capacity. In addition, no leader election may take place.
+// and of the worst run, as a fraction of the capacity. In addition, no leader election may take place, and the worker must
+// keep its lease.
 const (
 	minMedian = 0.8
 	minWorst  = 0.6
@@ -47,8 +52,8 @@ func BenchmarkOverload(b *testing.B) {
 				sides = append(sides, startSide(b, *oldBinary, name == "tls"))
 			}
 			for b.Loop() {
-				report("%5s %10s %12s %11s %7s %7s %8s %8s %7s %9s %11s %12s %6s  %-16s %-18s %s\n", "load", "capacity/s", "successful/s", "of capacity",
-					"p50 ms", "p99 ms", "429s", "timeouts", "errors", "elections", "connections", "max probe ms", "steal", "limits", "CPU % of each node", "binary")
+				report("%5s %10s %12s %11s %7s %7s %8s %8s %8s %7s %9s %11s %12s %6s  %-16s %-18s %s\n", "load", "capacity/s", "successful/s", "of capacity",
+					"p50 ms", "p99 ms", "429s", "unsent", "timeouts", "errors", "elections", "connections", "max probe ms", "steal", "limits", "CPU % of each node", "binary")
 				for text := range strings.SplitSeq(*loads, ",") {
 					load, err := strconv.ParseFloat(text, 64)
 					must(b, err)
@@ -138,11 +143,12 @@ func runPhase(c *cluster, g *generator, load, capacity float64) phase {
 	b := c.b
 	sleep.For(b.Context(), 3*time.Second) // let the cluster become idle, so that the phase includes the onset of the overload
 	term, cpu, stolen := c.term(), c.cpu(), stolenTime(b)
+	session := c.workerSession()
 	probing, stopProbes := context.WithCancel(b.Context())
 	slowestProbe := make(chan time.Duration, 1)
 	go func() { slowestProbe <- c.probe(probing) }()
 	start := time.Now()
-	t := g.openLoop(b.Context(), load*capacity, *duration)
+	t := g.runOpenLoop(b.Context(), load*capacity, *duration)
 	elapsed := time.Since(start)
 	stopProbes()
 	spent := sum(c.cpu()) - sum(cpu)
@@ -151,16 +157,20 @@ func runPhase(c *cluster, g *generator, load, capacity float64) phase {
 		busy[k] = int(100 * (used - cpu[k]) / elapsed)
 	}
 	limits := c.metric(`cohort_http_concurrency_limit{class="students"}`) // the limits keep their last value after the load stops
-	goodput, elections := float64(len(t.latencies))/elapsed.Seconds(), c.term()-term
-	report("%4gx %10.0f %12.0f %10.0f%% %7d %7d %8d %8d %7d %9d %11d %12d %5.0f%%  %-16s %-18s %s\n", load, capacity, goodput, 100*goodput/capacity,
-		t.percentile(50).Milliseconds(), t.percentile(99).Milliseconds(), t.shed, t.timeouts, t.failed, elections, t.dialled,
+	goodput := float64(len(t.latencies)) / duration.Seconds()
+	elections := c.term() - term
+	report("%4gx %10.0f %12.0f %10.0f%% %7d %7d %8d %8d %8d %7d %9d %11d %12d %5.0f%%  %-16s %-18s %s\n", load, capacity, goodput, 100*goodput/capacity,
+		t.percentile(50).Milliseconds(), t.percentile(99).Milliseconds(), t.shed, t.unsent, t.timeouts, t.failed, elections, t.dialled.Load(),
 		(<-slowestProbe).Milliseconds(), 100*(stolenTime(b)-stolen).Seconds()/elapsed.Seconds(), fmt.Sprint(limits), fmt.Sprint(busy), c.program)
 	if elections > 0 {
 		b.Errorf("%gx: got %d elections, want none", load, elections)
 	}
+	if c.workerSession() != session {
+		b.Errorf("%gx: the worker was declared lost, want no lost lease", load)
+	}
 	return phase{
 		share: goodput / capacity, p99: t.percentile(99),
-		attemptRate: float64(t.attempts) / elapsed.Seconds(), cpuPerSuccess: spent.Seconds() / float64(len(t.latencies)),
+		attemptRate: float64(t.attempts) / duration.Seconds(), cpuPerSuccess: spent.Seconds() / float64(len(t.latencies)),
 	}
 }
 
