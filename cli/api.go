@@ -16,6 +16,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/support/bytesize"
 )
 
 // client connects to the cluster that --addr names.
@@ -96,7 +97,7 @@ func (p *program) upload(ctx context.Context, to store, path string, pack bool) 
 	if has, err := to.Has(ctx, hash); err != nil || has {
 		return hash, err
 	}
-	p.inform("uploading %s (%s)", filepath.Base(path), formatBytes(size))
+	p.inform("uploading %s (%s)", filepath.Base(path), bytesize.Format(size))
 	if err := to.PutHashed(ctx, hash, size, f); err != nil {
 		if latest, _, readErr := hashContent(ctx, f); readErr == nil && latest != hash {
 			err = errFileChanged

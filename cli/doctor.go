@@ -12,24 +12,23 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/cli/node"
+	"cohort/coordinator/ops/doctor"
+	"cohort/dataplane/support/bytesize"
 	"cohort/dataplane/support/host"
 	"cohort/kernels/cpu"
 	"cohort/worker/device"
 )
 
 // A finding is the result of one doctor check.
-type finding struct {
-	Check  string `json:"check"`
-	Status string `json:"status"` // ok | warn | bad
-	Detail string `json:"detail"`
-}
+type finding doctor.Finding
 
 func (p *program) doctorCommand() *cli.Command {
 	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "check that the data directory `DIR` is writable and has enough free space"})
 	c := p.command("doctor", "", "check this machine and its connection to the cluster", flags, p.doctor)
 	c.Description = "On a machine with GPUs, doctor trains a few steps on each GPU and compares the weights with the CPU's.\n\n" +
 		"Each alert condition that holds is a warning, regardless of rules, delays and acknowledgements.\n\n" +
-		"The exit code is 0 if no check failed, 1 if a check failed, for example because all workers are down, and 7 if the cluster at --addr is unreachable."
+		"The exit code is 0 if no check failed, 1 if a check failed, for example because all workers are down, and " +
+		"7 if the cluster at --addr is unreachable or accepts no writes."
 	return c
 }
 
@@ -72,7 +71,7 @@ func checkCPU() finding {
 
 func checkMemory() finding {
 	const minMemoryMB = 1024 // more than enough for the ASSISTments 2009 dataset
-	f := finding{Check: "memory", Status: "ok", Detail: formatBytes(device.Inventory().MemoryMB << 20)}
+	f := finding{Check: "memory", Status: "ok", Detail: bytesize.Format(device.Inventory().MemoryMB << 20)}
 	if device.Inventory().MemoryMB < minMemoryMB {
 		f.Status = "warn"
 		f.Detail = f.Detail + ": this may be too little, because an import holds its events in memory"
@@ -104,7 +103,7 @@ func checkDir(dir string) finding {
 	if err != nil {
 		return bad(err)
 	}
-	f := finding{"data folder", "ok", fmt.Sprintf("%s is writable, %s free", dir, formatBytes(free))}
+	f := finding{"data folder", "ok", fmt.Sprintf("%s is writable, %s free", dir, bytesize.Format(free))}
 	if free < 1<<30 {
 		f.Status = "warn"
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/bytesize"
 )
 
 func (p *program) featureShowCommand() *cli.Command {
@@ -65,7 +66,7 @@ func (p *program) printFeatureSet(f wire.FeatureSetView) error {
 		for _, c := range t.Columns {
 			columns = append(columns, c.Name)
 		}
-		rows = append(rows, []string{t.Name, groupDigits(t.Rows), formatBytes(t.Bytes), strings.Join(t.Keys, ", "), strings.Join(columns[len(t.Keys):], ", ")})
+		rows = append(rows, []string{t.Name, groupDigits(t.Rows), bytesize.Format(t.Bytes), strings.Join(t.Keys, ", "), strings.Join(columns[len(t.Keys):], ", ")})
 	}
 	return p.printTable("TABLE | ROWS | SIZE | KEYS | COLUMNS", rows)
 }

@@ -8,6 +8,7 @@ import (
 
 	"cohort/cli/progress"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/bytesize"
 )
 
 const (
@@ -67,7 +68,7 @@ func formatPeakMemory(u *wire.StageUsage) string {
 	if u == nil || u.PeakBytes == 0 {
 		return "-"
 	}
-	return markEstimate(u, formatBytes(u.PeakBytes))
+	return markEstimate(u, bytesize.Format(u.PeakBytes))
 }
 
 func markEstimate(u *wire.StageUsage, figure string) string {

@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/experiments/mlflow/importer"
+	"cohort/dataplane/support/bytesize"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -113,7 +114,7 @@ func (p *program) runImport(ctx context.Context, im *importer.Importer) (importe
 	printer.Go(func() {
 		for shown := (importer.Progress{}); sleep.For(running, importProgressEvery); {
 			if progress := im.Progress(); progress != shown {
-				p.inform("%s: %s of %s; %s of artifacts transferred", progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), formatBytes(progress.Bytes))
+				p.inform("%s: %s of %s; %s of artifacts transferred", progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), bytesize.Format(progress.Bytes))
 				shown = progress
 				if progress.Retry != "" {
 					p.inform("retrying: %s", oneLine(progress.Retry))
@@ -146,7 +147,7 @@ func (p *program) printImportSummary(s importer.Summary) error {
 	if !s.Finished {
 		p.printf("The import is incomplete, so keep the MLflow server. Run the command again to resume.\n")
 	}
-	p.printf("Transferred %s metric points and %s of artifacts.\n", groupDigits(s.Points), formatBytes(s.Bytes))
+	p.printf("Transferred %s metric points and %s of artifacts.\n", groupDigits(s.Points), bytesize.Format(s.Bytes))
 	if s.External > 0 {
 		p.printf("Runs and logged models that keep an external artifact location, where the MLflow server lists no files: %s\n", groupDigits(s.External))
 	}

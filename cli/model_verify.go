@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/bytesize"
 	"cohort/dkt/checkpoint"
 )
 
@@ -105,7 +106,7 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	if isClusterFailure(err) {
 		return r, err
 	}
-	add("weights", err, fmt.Sprintf("the file (%s) matches its hash", formatBytes(int64(len(r.weights)))))
+	add("weights", err, fmt.Sprintf("the file (%s) matches its hash", bytesize.Format(int64(len(r.weights)))))
 	if err == nil {
 		fault = checkTensorHash(r.weights, v)
 		if errors.Is(fault, featurelevel.ErrTooOld) {

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/bytesize"
 )
 
 func (p *program) nodeCommand() *cli.Command {
@@ -80,7 +81,7 @@ func gpuUsage(n wire.NodeView) (all []string) {
 		if g.Capability > 0 {
 			use = fmt.Sprintf("compute capability %.1f, %s", g.Capability, use)
 		}
-		all = append(all, fmt.Sprintf("%s (%s, driver %s, %s)", g.Name, formatBytes(g.MemoryMB<<20), valueOrDash(g.Driver), use))
+		all = append(all, fmt.Sprintf("%s (%s, driver %s, %s)", g.Name, bytesize.Format(g.MemoryMB<<20), valueOrDash(g.Driver), use))
 	}
 	return all
 }
@@ -98,17 +99,17 @@ func machineUseOfAll(m *wire.MachineUse) string {
 	if m == nil {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f of %s, %s of %s", m.Cores, plural(m.AllCores, "core"), formatBytes(m.MemoryBytes), formatBytes(m.AllMemory))
+	return fmt.Sprintf("%.1f of %s, %s of %s", m.Cores, plural(m.AllCores, "core"), bytesize.Format(m.MemoryBytes), bytesize.Format(m.AllMemory))
 }
 
 // usedMemory formats a worker's allocated memory and its capacity. It returns only the capacity if nothing is
 // allocated.
 func usedMemory(n wire.NodeView) string {
-	all := formatBytes(n.Resources.MemoryMB << 20)
+	all := bytesize.Format(n.Resources.MemoryMB << 20)
 	if n.Used.MemoryMB == 0 {
 		return all
 	}
-	return formatBytes(n.Used.MemoryMB<<20) + " of " + all
+	return bytesize.Format(n.Used.MemoryMB<<20) + " of " + all
 }
 
 func usedOfAll(used, all int) string { return fmt.Sprintf("%d/%d", used, all) }
@@ -132,7 +133,7 @@ func (p *program) nodeStatusCommand() *cli.Command {
 			{"reason", valueOrDash(oneLine(cmp.Or(n.Reason, n.DescribeSuspensions())))},
 			{"alive", fmt.Sprint(n.Alive)},
 			{"cores given to tasks", usedOfAll(n.Used.Cores, n.Resources.Cores)},
-			{"memory given to tasks", fmt.Sprintf("%s of %s", formatBytes(n.Used.MemoryMB<<20), formatBytes(n.Resources.MemoryMB<<20))},
+			{"memory given to tasks", fmt.Sprintf("%s of %s", bytesize.Format(n.Used.MemoryMB<<20), bytesize.Format(n.Resources.MemoryMB<<20))},
 			{"machine uses", machineUseOfAll(n.Machine)},
 			{"GPUs", valueOrDash(strings.Join(gpuUsage(n), ", "))},
 			{"kernels", valueOrDash(n.Kernels)},

@@ -45,6 +45,9 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 // explainCoordinators prints to stderr the conditions that need an operator's attention.
 func (p *program) explainCoordinators(all []wire.Coordinator) {
 	for _, c := range all {
+		if c.Fault != "" {
+			p.inform("%s is running, but %s", c.ID, c.Fault)
+		}
 		if c.Provisional {
 			p.inform("%s bootstrapped this cluster, which is provisional until another coordinator joins or you run \"cohort operator init\"", c.ID)
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/bytesize"
 )
 
 // printGPUs prints a table of the workers' GPUs after an empty line. It prints nothing if no worker has a GPU.
@@ -33,7 +34,7 @@ func gpuRow(n wire.NodeView, ordinal int) []string {
 		utilization = fmt.Sprintf("%d %%", *use.UtilizationPercent)
 	}
 	if use.MemoryBytes != nil {
-		memory = formatBytes(*use.MemoryBytes) + " of " + formatBytes(gpu.MemoryMB<<20)
+		memory = bytesize.Format(*use.MemoryBytes) + " of " + bytesize.Format(gpu.MemoryMB<<20)
 	}
 	if use.TemperatureCelsius != nil {
 		temperature = fmt.Sprintf("%d °C", *use.TemperatureCelsius)

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/bytesize"
 )
 
 func (p *program) gcCommand() *cli.Command {
@@ -58,11 +59,11 @@ func (p *program) collectGarbage(c *cli.Context) error {
 		p.printf("%s, ", plural(len(r.Versions), "model version"))
 	}
 	p.printf("%s, %s and %s (%s) %s on each coordinator\n",
-		plural(len(r.Jobs), "job"), plural(len(r.Datasets), "dataset"), plural(r.Files, "file"), formatBytes(r.Bytes), verb)
+		plural(len(r.Jobs), "job"), plural(len(r.Datasets), "dataset"), plural(r.Files, "file"), bytesize.Format(r.Bytes), verb)
 	if r.Fresh > 0 {
 		p.printf("%s (%s) no longer needed; removal follows after %v without access\n",
-			plural(r.Fresh, "more file"), formatBytes(r.FreshBytes), time.Duration(r.Grace)*time.Millisecond)
+			plural(r.Fresh, "more file"), bytesize.Format(r.FreshBytes), time.Duration(r.Grace)*time.Millisecond)
 	}
-	p.printf("%s are needed\n", formatBytes(r.Needed))
+	p.printf("%s are needed\n", bytesize.Format(r.Needed))
 	return nil
 }

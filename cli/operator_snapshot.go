@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/bytesize"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -92,7 +93,7 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 	case p.quiet:
 		p.printf("%s\n", s.Name)
 	default:
-		p.printf("%s: %s, %s added in %s\n", s.Name, formatBytes(s.Bytes), formatBytes(s.Added), formatDuration(time.Since(began)))
+		p.printf("%s: %s, %s added in %s\n", s.Name, bytesize.Format(s.Bytes), bytesize.Format(s.Added), formatDuration(time.Since(began)))
 		p.printBlobs("missing", s.Missing)
 	}
 	if err := s.Incomplete(); err != nil {
@@ -140,7 +141,7 @@ func (p *program) progress(verb string) backup.Report {
 		defer mu.Unlock()
 		if time.Since(last) > progressEvery {
 			last = time.Now()
-			p.inform("%s %s files, %s", verb, groupDigits(files), formatBytes(bytes))
+			p.inform("%s %s files, %s", verb, groupDigits(files), bytesize.Format(bytes))
 		}
 	}
 }
@@ -213,7 +214,7 @@ func (p *program) snapshotListCommand() *cli.Command {
 			all = append(all, snapshotOf(m))
 		}
 		err = printList(p, all, func(s snapshot) string { return s.Name }, "NAME | TAKEN | JOBS | VERSIONS | ATTEMPTS | SIZE | MISSING", func(s snapshot) []string {
-			return []string{s.Name, formatMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), formatBytes(s.Bytes), groupDigits(len(s.Missing))}
+			return []string{s.Name, formatMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), bytesize.Format(s.Bytes), groupDigits(len(s.Missing))}
 		})
 		return errors.Join(append(corrupt, err)...)
 	})
@@ -311,7 +312,7 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []snapshotToken, corru
 		{"attempts", groupDigits(int64(n.Attempts))},
 		{"tokens", strconv.Itoa(len(tokens))},
 		{"blobs", groupDigits(m.Blobs)},
-		{"size", formatBytes(m.Bytes)},
+		{"size", bytesize.Format(m.Bytes)},
 	})
 	p.printBlobs("missing", m.Missing)
 	return err

@@ -5,6 +5,7 @@ import (
 
 	"cohort/cli/node"
 	"cohort/coordinator/ops/backup"
+	"cohort/dataplane/support/bytesize"
 )
 
 func (p *program) snapshotPruneCommand() *cli.Command {
@@ -54,6 +55,6 @@ func (p *program) pruneSnapshots(c *cli.Context) error {
 		verb = "would remove"
 	}
 	p.inform("%s %s, and %s (%s) that no remaining snapshot needs",
-		verb, plural(len(removed.Snapshots), "snapshot"), plural(removed.Files, "file"), formatBytes(removed.Bytes))
+		verb, plural(len(removed.Snapshots), "snapshot"), plural(removed.Files, "file"), bytesize.Format(removed.Bytes))
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/bytesize"
 )
 
 func (p *program) operatorVerifyCommand() *cli.Command {
@@ -163,7 +164,7 @@ func (p *program) showVerification(v *verification) error {
 	}
 	var rows [][]string
 	for _, c := range v.Coordinators {
-		rows = append(rows, []string{c.Coordinator, groupDigits(c.Blobs), formatBytes(c.Bytes), groupDigits(c.Repaired)})
+		rows = append(rows, []string{c.Coordinator, groupDigits(c.Blobs), bytesize.Format(c.Bytes), groupDigits(c.Repaired)})
 	}
 	if err := p.printTable("COORDINATOR | BLOBS READ | SIZE | REPAIRED", rows); err != nil {
 		return err

@@ -130,20 +130,6 @@ func groupDigits[N int | int64](n N) string { return progress.GroupDigits(n) }
 
 func oneLine(s string) string { return progress.OneLine(s) }
 
-// formatBytes formats a size with a binary unit, such as "1.5 MiB".
-func formatBytes(n int64) string {
-	switch {
-	case n < 1<<10:
-		return fmt.Sprintf("%d B", n)
-	case n < 1<<20:
-		return fmt.Sprintf("%.1f KiB", float64(n)/(1<<10))
-	case n < 1<<30:
-		return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
-	default:
-		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
-	}
-}
-
 // valueOrDash returns s, or a dash when it is empty.
 func valueOrDash(s string) string {
 	if s == "" {

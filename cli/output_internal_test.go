@@ -3,12 +3,14 @@ package cli
 import (
 	"encoding/json"
 	"testing"
+
+	"cohort/dataplane/support/bytesize"
 )
 
 func TestFormatBytes_UsesBinaryUnits(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int64]string{5: "5 B", 1536: "1.5 KiB", 3 << 20: "3.0 MiB", 5 << 30: "5.0 GiB"} {
-		if got := formatBytes(n); got != want {
+		if got := bytesize.Format(n); got != want {
 			t.Errorf("%d: got %s, want %s", n, got, want)
 		}
 	}

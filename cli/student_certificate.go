@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/durable"
+	"cohort/dataplane/support/bytesize"
 )
 
 // verifyWord is the argument that makes "student certificate" verify a certificate instead of issuing one.
@@ -171,7 +172,7 @@ func readBounded(path string, maxBytes int64) ([]byte, error) {
 	defer f.Close() //nolint:errcheck // read only
 	text, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
 	if err == nil && int64(len(text)) > maxBytes {
-		err = fmt.Errorf("%s is larger than %s", path, formatBytes(maxBytes))
+		err = fmt.Errorf("%s is larger than %s", path, bytesize.Format(maxBytes))
 	}
 	return text, err
 }

@@ -14,6 +14,7 @@ import (
 
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/bytesize"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
@@ -90,7 +91,7 @@ func (p *program) readFileOrStdin(ctx context.Context, path string) (name string
 	case err = <-done:
 	}
 	if text.Len() > maxStudentListBytes {
-		return "", nil, fmt.Errorf("stdin is larger than %s", formatBytes(maxStudentListBytes))
+		return "", nil, fmt.Errorf("stdin is larger than %s", bytesize.Format(maxStudentListBytes))
 	}
 	return "stdin", text.Bytes(), err
 }

@@ -23,6 +23,10 @@ func (l localAPI) BlobProxy(ctx context.Context, size int64) string {
 	return l.node.blobProxy(ctx, size)
 }
 
+func (l localAPI) HasHealthyPeer(ctx context.Context) bool {
+	return l.node.members.HealthyPeerURL(ctx) != ""
+}
+
 func (l localAPI) CheckIndex() error { return l.node.gateway.Attempts.CheckIndex() }
 
 func (l localAPI) Stopping() bool { return l.node.server.stopping.Load() }

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -25,7 +26,7 @@ func (n *Node) checkUp() wire.Checkup {
 	hash := n.consensus.StateHash()
 	c.StateIndex = hash.Index
 	c.StateHash = hash.Hash
-	if err := n.disk.Fault(); err != nil {
+	if err := cmp.Or(n.disk.Fault(), n.audit.Stall()); err != nil {
 		c.DiskFault = err.Error()
 	}
 	if at := n.consensus.LastCorruptSnapshot(); !at.IsZero() {

@@ -66,9 +66,10 @@ type Config struct {
 	Timings consensus.Timings   // zero selects the defaults
 	Cut     consensus.Snapshots // when to take snapshots and compact the log; zero selects the defaults
 
-	// Simulations set Now to make the clock jump, and Disk to make writes slow.
+	// Simulations set Now to make the clock jump, and Disk and AuditDisk to make writes slow.
 	Now         func() time.Time     // wall clock for the leader's decisions; defaults to time.Now
 	Disk        consensus.WrapStores // wraps Raft's stores; may be nil
+	AuditDisk   func() error         // see audit.Config.BeforeWrite; may be nil
 	Level       int                  // feature level; defaults to wire.FeatureLevel, and only tests override it
 	Since       time.Time            // when a binary with this Level first ran on DataDir; defaults to now
 	MaxIndexLag uint64               // see attempts.Config; 0 selects the default
@@ -271,6 +272,7 @@ func (n *Node) open(ctx context.Context) error {
 	if dir := n.subdir("audit"); dir != "" {
 		n.audit, err = audit.Open(audit.Config{
 			Dir: dir, Node: c.ID, Logger: n.core.Log, Key: func() []byte { return audit.AwaitKey(n.core.State) },
+			StallTime: c.Timings.Stall(), BeforeWrite: c.AuditDisk,
 		})
 		if err != nil {
 			return err

@@ -24,9 +24,6 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// stuckStalls is how long a leader may make no progress before it steps down, as a multiple of the disk stall timeout.
-const stuckStalls = 4
-
 // openServices creates the services. Each service receives only the parts of the node that it uses, and none imports
 // another.
 func (n *Node) openServices() {
@@ -47,7 +44,7 @@ func (n *Node) openServices() {
 		n.gateway.Declare().Named("gateway"),
 		n.members.Declare().Named("membership"),
 		n.members.HandOver(membership.Health{
-			CheckIndex: n.gateway.Attempts.CheckIndex, DiskFault: n.disk.Fault, StuckAfter: stuckStalls * n.cfg.Timings.Stall(),
+			CheckIndex: n.gateway.Attempts.CheckIndex, DiskFault: n.disk.Fault, StuckAfter: n.cfg.Timings.Stuck(),
 		}).Named("hand-over"),
 		{Name: "corruption", Run: []func(context.Context){n.watchCorruption}},
 		keys.New(keys.Config{

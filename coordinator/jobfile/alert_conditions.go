@@ -77,10 +77,11 @@ const (
 	//
 	// Run `cohort operator verify`, and repair the blob from a backup. See `cohort docs backup`.
 	WhenBlobLost = "blob-lost"
-	// WhenCoordinatorLost fires when a coordinator is down. If a cluster of three loses a second coordinator, it loses
-	// quorum and accepts no writes.
+	// WhenCoordinatorLost fires when a coordinator is down, or when a voter stores none of the leader's log entries. If a
+	// cluster of three loses a second coordinator, it loses quorum and accepts no writes.
 	//
-	// Check the coordinator's machine and log. Restart the coordinator or replace it. See `cohort docs operations`.
+	// Run `cohort doctor`, and check the coordinator's machine and log. Restart the coordinator or replace it. See
+	// `cohort docs operations`.
 	WhenCoordinatorLost = "coordinator-lost"
 	// WhenQuorumLost fires when a coordinator has had no leader, or the leader has been unable to commit, for at least 30 seconds.
 	// That coordinator notifies the receivers itself, so the alert is not listed and cannot be acknowledged. If no rule watches this

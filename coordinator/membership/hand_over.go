@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
@@ -72,14 +73,14 @@ func (n *Node) transferToFitVoter(ctx context.Context) error {
 // stepDownWhileStuck gives up the leadership if the disk is faulty or the leader makes no progress. It cannot use a
 // transfer, which needs both a working disk and a working leader.
 func (n *Node) stepDownWhileStuck(ctx context.Context, h Health) {
-	var last progress
+	var last consensus.Progress
 	for sleep.For(ctx, handOverInterval) {
 		term := n.Consensus.Term()
 		if !n.Consensus.IsLeader() {
 			continue
 		}
 		applied, waiting := n.Consensus.Backlog()
-		stuck := last.update(term, applied, waiting || !n.Serves())
+		stuck := last.Update(term, applied, waiting || !n.Serves())
 		reason := h.DiskFault()
 		if reason == nil && stuck > h.StuckAfter {
 			reason = fmt.Errorf("no log entry was applied for %v", h.StuckAfter)
@@ -89,20 +90,6 @@ func (n *Node) stepDownWhileStuck(ctx context.Context, h Health) {
 			n.Log.Error("this coordinator has given up the leadership", "reason", reason)
 		}
 	}
-}
-
-// progress records when a leader was last seen idle or making progress.
-type progress struct {
-	term, applied uint64
-	at            time.Time
-}
-
-// update returns how long work has been waiting without any entry being applied.
-func (p *progress) update(term, applied uint64, waiting bool) time.Duration {
-	if !waiting || term != p.term || applied != p.applied {
-		*p = progress{term, applied, time.Now()}
-	}
-	return time.Since(p.at)
 }
 
 // othersHaveHealthyQuorum reports whether the other voters could elect a leader and commit without this node. If their disks are

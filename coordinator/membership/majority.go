@@ -18,8 +18,6 @@ const (
 	// statusTimeout bounds the wait for a coordinator's response. A frozen coordinator accepts connections but never
 	// responds.
 	statusTimeout = 500 * time.Millisecond
-	// stalledAfter is how long a leader's entries may wait before the leader counts as stalled.
-	stalledAfter = 5 * time.Second
 )
 
 // leadership is the condition of a cluster's leader, as far as this node knows.
@@ -29,17 +27,16 @@ const (
 	leaderWorks   leadership = iota
 	leaderUnknown            // an election is in progress, or impossible
 	leaderElected            // this node was elected, but does not serve yet
-	leaderStalled            // this node leads, but its entries have waited for stalledAfter
+	leaderStalled            // this node leads, but cannot commit
 )
 
 // countMajority counts the responsive voters whenever this node knows no working leader. It runs until ctx ends. It polls the
 // voters because gossip takes several seconds to detect a failure.
 func (n *Node) countMajority(ctx context.Context) {
 	defer n.majority.Store(nil)
-	var last progress
 	for ctx.Err() == nil {
 		term := n.Consensus.LeaderTerm() // get this before reading the leader, so that no change is missed
-		leader := n.checkLeadership(&last)
+		leader := n.checkLeadership()
 		if leader == leaderWorks {
 			n.majority.Store(nil)
 			select {
@@ -53,21 +50,22 @@ func (n *Node) countMajority(ctx context.Context) {
 		if err != nil { // Raft is shutting down
 			return
 		}
-		n.majority.Store(n.countCoordinators(ctx, voters, leader))
+		m := n.countCoordinators(ctx, voters, leader)
+		if m != nil {
+			m.Stall = n.Consensus.Stall()
+		}
+		n.majority.Store(m)
 		sleep.For(ctx, countInterval)
 	}
 }
 
-// checkLeadership returns the leader's condition, and updates last. Followers that cannot write still answer heartbeats, so Raft
-// does not depose a stalled leader.
-func (n *Node) checkLeadership(last *progress) leadership {
+// checkLeadership returns the leader's condition.
+func (n *Node) checkLeadership() leadership {
 	id, _ := n.Consensus.Leader()
-	applied, waiting := n.Consensus.Backlog()
-	stuck := last.update(n.Consensus.Term(), applied, waiting)
 	switch {
 	case id == "":
 		return leaderUnknown
-	case id == n.ID && stuck > stalledAfter:
+	case n.Consensus.Stall() != nil:
 		return leaderStalled
 	case id == n.ID && !n.Serves():
 		return leaderElected
@@ -95,7 +93,6 @@ func (n *Node) countCoordinators(ctx context.Context, ids []string, leader leade
 		}
 	}
 	slices.Sort(m.Full)
-	m.Stalled = leader == leaderStalled
 	if leader == leaderElected && m.HasQuorum() {
 		return nil
 	}
@@ -134,7 +131,7 @@ type Majority struct {
 	Others []string // IDs of the other responding voters
 	// Excluded means that the cluster may work without this coordinator: it is not a voter, or a voter follows another leader.
 	Excluded bool
-	Stalled  bool // this coordinator leads, but commits nothing
+	Stall    error // why this coordinator commits nothing although it leads; nil otherwise
 }
 
 // HasQuorum reports whether enough voters respond and can write.
@@ -152,8 +149,8 @@ func (m Majority) Reason() string {
 	if !m.HasQuorum() {
 		return fmt.Sprintf("%d of %d coordinators up, %d needed that can write: the disk of %s is full", m.Up, m.Voters, needed, strings.Join(m.Full, ", "))
 	}
-	if m.Stalled {
-		return fmt.Sprintf("%d of %d coordinators up, but the leader cannot commit: a disk or the network may be stalled", m.Up, m.Voters)
+	if m.Stall != nil {
+		return fmt.Sprintf("%d of %d coordinators up, but %v", m.Up, m.Voters, m.Stall)
 	}
 	return fmt.Sprintf("no leader is known: an election is in progress, and %d of %d coordinators are up", m.Up, m.Voters)
 }

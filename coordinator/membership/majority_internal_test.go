@@ -40,7 +40,7 @@ func TestCountCoordinators_ReportsElectedLeaderOnlyWithoutQuorum(t *testing.T) {
 		},
 		{
 			name: "stalled leader", leader: leaderStalled, status: fixedStatus{Leader: "c1"},
-			want: &Majority{Up: 2, Voters: 3, Others: others, Stalled: true},
+			want: &Majority{Up: 2, Voters: 3, Others: others},
 		},
 		{name: "election", leader: leaderUnknown, want: &Majority{Up: 2, Voters: 3, Others: others}},
 		{

@@ -40,6 +40,7 @@ func (n *Node) List() []wire.Coordinator {
 	if leader == "" {
 		leader = "-"
 	}
+	faults := n.findFaults()
 	for _, c := range configured {
 		v := found[c.ID]
 		if !v.Alive {
@@ -49,6 +50,7 @@ func (n *Node) List() []wire.Coordinator {
 		v.Raft = c.Addr
 		v.Voter = c.Voter
 		v.Leader = c.ID == leader
+		v.Fault = faults[c.ID]
 		v.Provisional = c.ID == n.ID && n.gossip != nil && n.Consensus.Provisional()
 		found[c.ID] = v
 	}
@@ -59,6 +61,25 @@ func (n *Node) List() []wire.Coordinator {
 	}
 	slices.SortFunc(all, func(a, b wire.Coordinator) int { return cmp.Compare(a.ID, b.ID) })
 	return all
+}
+
+// returnTime is ample time for a coordinator that has returned to respond to a heartbeat.
+const returnTime = 10 * time.Second
+
+// findFaults returns the values of wire.Coordinator.Fault, by ID. Only the leader knows any. The time for which a voter was
+// down does not count against it, because gossip may learn of its return before Raft does.
+func (n *Node) findFaults() map[string]string {
+	faults := map[string]string{}
+	for _, id := range n.Consensus.StalledVoters() {
+		member, isAlive := n.FindGossip(wire.RoleCoordinator, id)
+		if isAlive && time.Since(member.Joined) > returnTime {
+			faults[id] = "it does not store the leader's log entries"
+		}
+	}
+	if err := n.Consensus.Stall(); err != nil {
+		faults[n.ID] = err.Error()
+	}
+	return faults
 }
 
 // machineUse returns &use, or nil if the machine's load is unknown.
@@ -185,7 +206,7 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 			found = true
 		case c.Voter:
 			voters++
-			if c.Alive {
+			if c.Alive && (c.Leader || c.Fault == "") {
 				alive++
 			}
 		}

@@ -47,6 +47,8 @@ type simCluster struct {
 	configure       func(c *coordinator.Config) // changes the configuration of each coordinator; may be nil
 	configureWorker func(c *worker.Config)      // changes the configuration of each worker; may be nil
 
+	wrapRaftDial func(consensus.Dial) consensus.Dial // see raftOverTCP; may be nil
+
 	coordinators map[string]*coordinator.Node
 	addrs        []string
 	workers      map[string]*worker.Node
@@ -129,8 +131,12 @@ func (w *simCluster) coordinatorConfig(id string) coordinator.Config {
 	}
 	if c.Raft == nil { // see raftOverTCP
 		l := host.Listen(raftPort)
+		dial := host.Dial
+		if w.wrapRaftDial != nil {
+			dial = w.wrapRaftDial(dial)
+		}
 		var err error
-		if c.Raft, err = consensus.NewTransportOver(l, l.Addr().String(), host.Dial, w.log); err != nil {
+		if c.Raft, err = consensus.NewTransportOver(l, l.Addr().String(), dial, w.log); err != nil {
 			w.t.Fatal(err)
 		}
 		for k, p := range c.Peers {

@@ -22,6 +22,9 @@ type Coordinator struct {
 	// separate, provisional cluster before it rejoined.
 	SetAside int         `json:"set_aside,omitempty"`
 	Machine  *MachineUse `json:"machine,omitempty"` // null if not known yet
+	// Fault is the leader's reason why a voter does not do its job: a follower stores none of the leader's entries, or the
+	// leader cannot commit. It is empty for a follower that is down or catching up.
+	Fault string `json:"fault,omitempty"`
 }
 
 // InitReply names the cluster that an operator has confirmed.

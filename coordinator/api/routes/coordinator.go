@@ -1,8 +1,11 @@
 package routes
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"net/http"
+	"time"
 
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -35,8 +38,40 @@ func (a *api) coordinatorRoutes() []route.Route {
 	}
 }
 
-func (a *api) listCoordinators(_ *http.Request) ([]wire.Coordinator, error) {
-	return a.Members.List(), nil
+// listCoordinators lists the coordinators as this coordinator sees them, with the faults that the leader knows.
+func (a *api) listCoordinators(r *http.Request) ([]wire.Coordinator, error) {
+	all := a.Members.List()
+	faults := a.askLeaderForFaults(r)
+	for k, c := range all {
+		all[k].Fault = cmp.Or(c.Fault, faults[c.ID])
+	}
+	return all, nil
+}
+
+// faultsTimeout bounds a follower's wait for the leader's list. The list must work without a leader.
+const faultsTimeout = 500 * time.Millisecond
+
+// askLeaderForFaults returns the leader's values of wire.Coordinator.Fault, by ID. It returns nil on the leader, and if no
+// leader responds.
+func (a *api) askLeaderForFaults(r *http.Request) map[string]string {
+	ctx, cancel := context.WithTimeout(r.Context(), faultsTimeout)
+	defer cancel()
+	request := r.Clone(ctx)
+	request.Header.Del("Accept-Encoding")
+	reply, err := a.askLeader(ctx, request)
+	if err != nil {
+		return nil
+	}
+	defer reply.Body.Close() //nolint:errcheck // read only
+	var all []wire.Coordinator
+	if json.NewDecoder(reply.Body).Decode(&all) != nil {
+		return nil
+	}
+	faults := map[string]string{}
+	for _, c := range all {
+		faults[c.ID] = c.Fault
+	}
+	return faults
 }
 
 func (a *api) joinCoordinator(r *http.Request, q wire.JoinRequest) (wire.JoinReply, error) {

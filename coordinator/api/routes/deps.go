@@ -90,6 +90,8 @@ type Consensus interface {
 	Voters() ([]string, error)
 	// CaughtUp reports whether the state includes everything that was committed before this node started.
 	CaughtUp() bool
+	// Stall returns the reason while this node leads but cannot commit, and nil otherwise.
+	Stall() error
 }
 
 // Leases tracks the workers' leases. Leases are kept in the leader's memory, so only the leader's handlers use them.
@@ -138,6 +140,8 @@ type Local interface {
 	// BlobProxy returns the base URL of another coordinator that must serve a request for a blob of the given size. It
 	// returns "" if this coordinator can serve the request.
 	BlobProxy(ctx context.Context, size int64) string
+	// HasHealthyPeer reports whether another voter responds and has a healthy disk.
+	HasHealthyPeer(ctx context.Context) bool
 	// CheckIndex returns an error that states the progress while the attempt index is being rebuilt.
 	CheckIndex() error
 	// Stopping reports whether the coordinator is shutting down.
@@ -165,6 +169,7 @@ func (standalone) LeaderURL() string                       { return "" }
 func (standalone) Majority() *membership.Majority          { return nil }
 func (standalone) DiskFull() bool                          { return false }
 func (standalone) BlobProxy(context.Context, int64) string { return "" }
+func (standalone) HasHealthyPeer(context.Context) bool     { return false }
 func (standalone) CheckIndex() error                       { return nil }
 func (standalone) Stopping() bool                          { return false }
 func (standalone) Settings() map[string]any                { return map[string]any{} }

@@ -1,6 +1,7 @@
 package routes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,7 +22,8 @@ func (a *api) probeRoutes() []route.Route {
 		route.Anywhere("GET /ready", route.Anyone, route.NoBody(a.getReady),
 			"Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up, can write to its disk, and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason"),
 		route.Anywhere("GET /serving", route.Anyone, route.NoBody(a.getServing),
-			"Load balancer probe: check that this coordinator has caught up since its start and is not shutting down. It needs no quorum"),
+			"Load balancer probe: check that this coordinator has caught up since its start and is not shutting down, "+
+				"and that no stalled disk blocks its predictions while another coordinator is healthy. It needs no quorum"),
 		route.Anywhere("GET /v1/status", route.Known, readHandler(a, a.getStatus), "Get the status of the responding coordinator and the current leader"),
 	}
 }
@@ -42,7 +44,8 @@ const catchUpWait = time.Second
 // getReady succeeds if the cluster accepts writes and this node has applied everything that was committed before the
 // request. A rolling restart must wait for this, because a lagging node cannot replace the node that is restarted next.
 func (a *api) getReady(r *http.Request) (wire.ReadyReply, error) {
-	if r.Header.Get(headerLogOnly) == "" {
+	question := r.Header.Get(headerLogOnly)
+	if question == "" {
 		if err := a.checkDisk(); err != nil {
 			return wire.ReadyReply{}, err
 		}
@@ -50,16 +53,27 @@ func (a *api) getReady(r *http.Request) (wire.ReadyReply, error) {
 			return wire.ReadyReply{}, err
 		}
 	}
-	return a.catchUp(r)
+	if question != askForIndex {
+		if err := a.Consensus.Stall(); err != nil {
+			return wire.ReadyReply{}, err
+		}
+	}
+	return a.catchUp(r, askForWrites)
 }
 
-// headerLogOnly marks a follower's request to the leader's /ready. The follower needs only the leader's Raft log index,
-// so the leader skips the checks of its disk and attempt index.
+// headerLogOnly marks a follower's request to the leader's /ready. The follower asks only about the leader's Raft log, so the
+// leader skips the checks of its disk and attempt index.
 const headerLogOnly = "Cohort-Log-Only"
+
+// The values of headerLogOnly. Older releases treat both as askForIndex.
+const (
+	askForIndex  = "true"   // the leader responds with its applied index
+	askForWrites = "writes" // the same, unless it cannot commit
+)
 
 // checkDisk fails while this node cannot write.
 func (a *api) checkDisk() error {
-	fault := a.Disk.Fault() // check Fault first, because DiskFull can block on a stalled disk
+	fault := cmp.Or(a.Disk.Fault(), a.Audit.Stall()) // check these first, because DiskFull can block on a stalled disk
 	if (fault == nil || errors.Is(fault, syscall.ENOSPC)) && a.Local.DiskFull() {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
 	}
@@ -70,7 +84,10 @@ func (a *api) checkDisk() error {
 }
 
 // getServing reports whether a load balancer should send requests to this node. Once the node has caught up, the result
-// does not depend on other nodes, because predictions need no quorum.
+// does not depend on a leader, because predictions need no quorum.
+//
+// A stalled audit trail blocks predictions. That fails the probe only if another coordinator can take them, because equal
+// disks often stall together.
 //
 // A rebuild of the attempt index does not affect the result either. Followers forward student requests to the leader
 // anyway, and after a restore all nodes rebuild at once, which would leave the load balancer without a target.
@@ -78,10 +95,13 @@ func (a *api) getServing(r *http.Request) (wire.ServingReply, error) {
 	if a.Local.Stopping() {
 		return wire.ServingReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " is shutting down"}
 	}
+	if err := a.Audit.Stall(); err != nil && a.Local.HasHealthyPeer(r.Context()) {
+		return wire.ServingReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf("coordinator %s cannot serve: %v", a.ID, err)}
+	}
 	if !a.hasServed.Load() {
 		// Without a leader, this node can only compare its state with the last commit index that it received.
 		if leader, _ := a.Consensus.Leader(); leader != "" || !a.Consensus.CaughtUp() {
-			if _, err := a.catchUp(r); err != nil {
+			if _, err := a.catchUp(r, askForIndex); err != nil {
 				return wire.ServingReply{}, err
 			}
 		}
@@ -90,8 +110,9 @@ func (a *api) getServing(r *http.Request) (wire.ServingReply, error) {
 	return wire.ServingReply{Serving: true, Node: a.ID}, nil
 }
 
-// catchUp waits up to catchUpWait until this node has applied every entry that the leader has applied.
-func (a *api) catchUp(r *http.Request) (wire.ReadyReply, error) {
+// catchUp waits up to catchUpWait until this node has applied every entry that the leader has applied. question is the value of
+// headerLogOnly.
+func (a *api) catchUp(r *http.Request, question string) (wire.ReadyReply, error) {
 	if _, leads := a.Consensus.Serving(); leads { //nolint:contextcheck // only the boolean result is used
 		return wire.ReadyReply{Ready: true, Leader: a.ID, Index: a.State.Read().Index()}, nil
 	}
@@ -99,7 +120,7 @@ func (a *api) catchUp(r *http.Request) (wire.ReadyReply, error) {
 	defer cancel()
 	probe := r.Clone(ctx)
 	probe.URL.Path = "/ready"
-	probe.Header.Set(headerLogOnly, "true")
+	probe.Header.Set(headerLogOnly, question)
 	reply, err := a.askLeader(ctx, probe)
 	if err != nil {
 		return wire.ReadyReply{}, err
@@ -150,6 +171,6 @@ func (a *api) getStatus(_ *http.Request, v *state.View) (wire.StatusReply, error
 	}
 	return wire.StatusReply{
 		Node: a.ID, Leader: id, Peers: peers, Index: v.Index(), Level: v.Level(), Version: a.Version,
-		DiskFull: a.Local.DiskFull(), DiskSlow: a.Disk.IsSlow(), RebuildingIndex: a.Local.CheckIndex() != nil,
+		DiskFull: a.Local.DiskFull(), DiskSlow: a.Disk.IsSlow() || a.Audit.Stall() != nil, RebuildingIndex: a.Local.CheckIndex() != nil,
 	}, nil
 }

@@ -281,12 +281,14 @@ type leading struct{ Consensus }
 
 func (leading) VerifyLeader(context.Context) error { return nil }
 func (leading) Serving() (context.Context, bool)   { return context.Background(), true }
+func (leading) Stall() error                       { return nil }
 func (leading) CaughtUp() bool                     { return true }
 
 // following is a node that is a follower.
 type following struct{ Consensus }
 
 func (following) Serving() (context.Context, bool) { return nil, false }
+func (following) Stall() error                     { return nil }
 func (following) CaughtUp() bool                   { return true }
 
 // starting is a node that has just started.

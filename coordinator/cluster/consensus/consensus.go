@@ -29,11 +29,12 @@ var (
 	ErrNotLeader = errors.New("this coordinator is not the leader")
 	// ErrBusy means that the leader's queue is full. Nothing was proposed.
 	ErrBusy = errors.New("the leader is overloaded: too many commands are queued")
-	// ErrUnknown means that this node lost the leadership before the command was committed. The command may or may not
-	// be committed later. Retry it with the same request ID.
-	ErrUnknown = errors.New("leadership was lost, so it is unknown whether the command was committed")
+	// ErrUnknown means that this node lost the leadership, or stalled, before the command was committed. The command may or
+	// may not be committed later. Retry it with the same request ID.
+	ErrUnknown = errors.New("it is unknown whether the command was committed")
 
-	errRaft = errors.New("consensus") // wraps any other Raft error
+	errLeadershipLost = fmt.Errorf("leadership was lost, so %w", ErrUnknown)
+	errRaft           = errors.New("consensus") // wraps any other Raft error
 )
 
 // Peer is a member's ID and the address of its Raft transport.
@@ -97,6 +98,7 @@ func (c Config) Validate() error {
 type Node struct {
 	id          string
 	log         *slog.Logger
+	timings     Timings
 	header      raft.RPCHeader // header of this member's requests
 	replication *replication
 	raft        *raft.Raft
@@ -115,6 +117,7 @@ type Node struct {
 	operations  *operations
 	leaderTerm  *leaderTerm
 	caughtUp    atomic.Bool                     // see CaughtUp
+	stall       atomic.Pointer[stall]           // see Stall
 	rejoined    atomic.Uint64                   // log index below which this member does not vote; see WithholdVote
 	disk        *diskwatch.Monitor              // may be nil
 	ballast     atomic.Pointer[ballast.Ballast] // makes garbage collection rarer until the node has caught up
@@ -152,6 +155,7 @@ func Open(c Config) (*Node, error) {
 	n := &Node{
 		id: c.ID, log: c.Logger, fsm: &fsm{state: c.State}, state: c.State, file: s.file, dir: c.Dir, disk: c.Disk, operations: newOperations(),
 		down: make(chan struct{}), stopped: make(chan struct{}), commitSeconds: newCommitSeconds(), elections: &elections{log: c.Logger},
+		timings: c.Timings,
 	}
 	n.fsm.hashes.wanted = make(chan struct{}, 1)
 	n.dryRunTurn = make(chan struct{}, 1)
@@ -165,6 +169,7 @@ func Open(c Config) (*Node, error) {
 	n.leaderTerm = watchLeaderTerm(n.raft)
 	n.loops.Go(func() { n.replication.inbox.run(c.Transport.Consumer(), n.down) })
 	n.loops.Go(n.sendHeartbeats)
+	n.loops.Go(n.watchCommits)
 	n.loops.Go(func() { n.fsm.hashes.run(n.stopped) })
 	if limit := cmp.Or(c.Snapshots, DefaultSnapshots()).Replay; c.Dir != "" && limit > 0 {
 		n.saver.Go(func() { n.boundReplay(limit) })
@@ -191,7 +196,7 @@ func (n *Node) start(c Config, s stores) error {
 	n.rejoined.Store(rejoined)
 	n.header = raft.RPCHeader{ProtocolVersion: conf.ProtocolVersion, ID: []byte(c.ID), Addr: c.Transport.EncodePeer(conf.LocalID, c.Transport.LocalAddr())}
 	full, _ := c.Transport.(fullTransport) // Validate has checked the type
-	n.replication = newReplication(full, &inbox{requests: make(chan raft.RPC)})
+	n.replication = newReplication(full, c.Timings, n.lastIndex)
 	if s, err = n.wrapStores(s); err != nil {
 		return err
 	}
@@ -219,6 +224,14 @@ func (n *Node) start(c Config, s stores) error {
 	}
 	n.elections.raft.Store(n.raft)
 	return nil
+}
+
+// lastIndex returns the index of the last entry in the log. Unlike n.raft, it may be used while Raft is starting.
+func (n *Node) lastIndex() uint64 {
+	if r := n.elections.raft.Load(); r != nil {
+		return r.LastIndex()
+	}
+	return 0
 }
 
 // wrapStores returns the stores that Raft uses.
@@ -288,6 +301,9 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 				"upgrade all coordinators, then run \"cohort operator upgrade finish\"", env.Number, need, have),
 		}
 	}
+	if err := n.Stall(); err != nil {
+		return wire.Outcome{}, err
+	}
 	n.proposing.RLock()
 	defer n.proposing.RUnlock()
 	n.proposals.Add(1)
@@ -301,7 +317,7 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	}
 	out, err := commit(ctx, env)
 	if errors.Is(err, errRaft) { // the log write failed, for example on a full disk, and Raft steps down
-		err = fmt.Errorf("%w: %w", ErrUnknown, err)
+		err = fmt.Errorf("%w: %w", errLeadershipLost, err)
 	}
 	return out, err
 }
@@ -314,7 +330,7 @@ func (n *Node) commit(ctx context.Context, env wire.Envelope) (wire.Outcome, err
 	}
 	var f raft.ApplyFuture
 	began := time.Now()
-	err = n.await(ctx, func() raft.Future {
+	err = n.awaitCommit(ctx, func() raft.Future {
 		f = n.raft.Apply(entry, enqueueTimeout)
 		return f
 	})
@@ -338,11 +354,14 @@ func (n *Node) await(ctx context.Context, start func() raft.Future) error {
 	}
 	select {
 	case <-interrupted:
-		return ErrUnknown
+		if err := n.Stall(); err != nil {
+			return fmt.Errorf("%w; %w", err, ErrUnknown)
+		}
+		return errLeadershipLost
 	case err := <-done:
 		return translateRaftError(err)
 	case <-n.down:
-		return ErrUnknown
+		return errLeadershipLost
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -351,15 +370,15 @@ func (n *Node) await(ctx context.Context, start func() raft.Future) error {
 // translateRaftError converts a Raft error to one of this package's errors.
 func translateRaftError(err error) error {
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, errors.Is(err, ErrStalled):
+		return err
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress),
 		errors.Is(err, raft.ErrRaftShutdown):
 		return ErrNotLeader
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return ErrBusy
 	case errors.Is(err, raft.ErrLeadershipLost), errors.Is(err, raft.ErrAbortedByRestore):
-		return ErrUnknown
+		return errLeadershipLost
 	}
 	return fmt.Errorf("%w: %w", errRaft, err)
 }
@@ -370,7 +389,7 @@ func (n *Node) Barrier(ctx context.Context) error {
 	if !n.IsLeader() {
 		return ErrNotLeader
 	}
-	return n.await(ctx, func() raft.Future { return n.raft.Barrier(enqueueTimeout) })
+	return n.awaitCommit(ctx, func() raft.Future { return n.raft.Barrier(enqueueTimeout) })
 }
 
 // Close stops the member, and closes its transport and its log.

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -32,7 +33,7 @@ func (n *Node) commitAfterDryRun(ctx context.Context, env wire.Envelope) (wire.O
 	select {
 	case n.dryRunTurn <- struct{}{}:
 	case <-n.operations.interruption():
-		return wire.Outcome{}, ErrNotLeader
+		return wire.Outcome{}, cmp.Or(n.Stall(), ErrNotLeader)
 	case <-ctx.Done():
 		return wire.Outcome{}, ctx.Err()
 	}

@@ -49,7 +49,7 @@ func (n *Node) VerifyLeader(ctx context.Context) error {
 	default: // heartbeats are already requested but not yet sent, so this check can use them too
 	}
 	for {
-		confirmed, changed := n.replication.count(voters, term, func(a acknowledgment) bool { return a.sent >= began })
+		confirmed, changed := n.replication.followers.count(voters, term, func(a acknowledgment) bool { return a.sent >= began })
 		// Check Leader rather than IsLeader. Raft signals the loss of the leader before it changes its own state, so
 		// IsLeader could still be true here, and no later signal would wake this loop.
 		if leader, _ := n.Leader(); leader != n.id || n.Term() != term {

@@ -23,6 +23,9 @@ type hookedTransport struct {
 }
 
 func (t hookedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raft.AppendEntriesRequest, got *raft.AppendEntriesResponse) error {
+	if len(r.Entries) > 0 && t.group.losesEntries.Load() {
+		return simnet.ErrLost
+	}
 	err := t.fullTransport.AppendEntries(id, to, r, got)
 	if held := t.group.held.Load(); held != nil {
 		<-*held
@@ -47,6 +50,8 @@ type group struct {
 	nodes     map[string]*Node
 	held      atomic.Pointer[chan struct{}] // if set, responses block until the channel is closed
 	snapshots atomic.Int64                  // number of installed snapshots
+
+	losesEntries atomic.Bool // if set, only heartbeats arrive
 }
 
 // withGroup runs a test in simulated time, on a cluster whose leader is c1.

@@ -3,7 +3,6 @@ package consensus
 import (
 	"errors"
 	"io"
-	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -23,27 +22,21 @@ type fullTransport interface {
 	io.Closer
 }
 
-// replication is the transport that Raft uses. It records the responses to a leader's messages, because Raft does not expose them.
+// replication is the transport that Raft uses. It records the responses to a leader's messages.
 type replication struct {
 	fullTransport
 	inbox     *inbox
+	followers *followers
+	lastIndex func() uint64 // returns the index of this member's last entry
 	abdicated atomic.Uint64 // the last term in which this member has abdicated
 	clock     atomic.Uint64 // a logical clock, which each leadership check advances
-
-	mu        sync.Mutex // guards the fields below
-	followers map[raft.ServerID]acknowledgment
-	changed   chan struct{} // closed on the next response; nil if nobody is waiting
 }
 
-// acknowledgment is what a member has acknowledged in a term.
-type acknowledgment struct {
-	term  uint64
-	sent  uint64 // the logical time at which the newest acknowledged message was sent
-	match uint64 // index of the last entry that the member is known to have
-}
-
-func newReplication(t fullTransport, in *inbox) *replication {
-	return &replication{fullTransport: t, inbox: in, followers: map[raft.ServerID]acknowledgment{}}
+func newReplication(t fullTransport, timings Timings, lastIndex func() uint64) *replication {
+	return &replication{
+		fullTransport: t, inbox: &inbox{requests: make(chan raft.RPC)}, lastIndex: lastIndex,
+		followers: &followers{absence: timings.Stall(), byID: map[raft.ServerID]*followerState{}},
+	}
 }
 
 // Consumer returns the requests of other members.
@@ -65,14 +58,26 @@ func (t *replication) AppendEntries(id raft.ServerID, target raft.ServerAddress,
 		r.Entries = batch
 	}
 	ack := acknowledgment{term: r.Term, sent: t.clock.Load()}
+	t.followers.expectResponse(id, r.Term)
 	if err := t.fullTransport.AppendEntries(id, target, r, to); err != nil || to.Term != r.Term {
 		return err
 	}
 	if to.Success {
 		ack.match = r.PrevLogEntry + uint64(len(r.Entries))
 	}
-	t.record(id, ack)
+	t.followers.recordResponse(id, ack, to.LastLog, t.lastIndex())
 	return nil
+}
+
+// InstallSnapshot sends a snapshot.
+func (t *replication) InstallSnapshot(
+	id raft.ServerID, target raft.ServerAddress, r *raft.InstallSnapshotRequest, to *raft.InstallSnapshotResponse, data io.Reader,
+) (err error) {
+	t.followers.recordSnapshot(id, r.Term, func() bool {
+		err = t.fullTransport.InstallSnapshot(id, target, r, to, data)
+		return err == nil && to.Success
+	})
+	return err
 }
 
 func limitBatch(entries []*raft.Log) []*raft.Log {
@@ -84,37 +89,4 @@ func limitBatch(entries []*raft.Log) []*raft.Log {
 		}
 	}
 	return entries
-}
-
-func (t *replication) record(id raft.ServerID, f acknowledgment) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch old := t.followers[id]; {
-	case old.term > f.term:
-		return
-	case old.term == f.term:
-		f.sent = max(f.sent, old.sent)
-		f.match = max(f.match, old.match)
-	}
-	t.followers[id] = f
-	if t.changed != nil {
-		close(t.changed)
-		t.changed = nil
-	}
-}
-
-// count returns how many of the given members have an acknowledgment in the given term that satisfies the predicate. It
-// also returns a channel that is closed on the next response.
-func (t *replication) count(ids []string, term uint64, meets func(acknowledgment) bool) (n int, changed <-chan struct{}) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, id := range ids {
-		if f := t.followers[raft.ServerID(id)]; f.term == term && meets(f) {
-			n++
-		}
-	}
-	if t.changed == nil {
-		t.changed = make(chan struct{})
-	}
-	return n, t.changed
 }

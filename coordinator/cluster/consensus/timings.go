@@ -36,3 +36,7 @@ func MultipliedTimings(by int) Timings {
 // Stall returns the time after which a disk write counts as stalled. A stall triggers an election, so the threshold is
 // much longer than an election takes.
 func (t Timings) Stall() time.Duration { return max(5*time.Second, 4*t.Election) }
+
+// Stuck returns the time after which a member that makes no progress counts as stuck, whatever the cause. It is well above
+// the ten seconds for which Raft may pause the replication to a member after failures.
+func (t Timings) Stuck() time.Duration { return 4 * t.Stall() }

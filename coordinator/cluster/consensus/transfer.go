@@ -53,7 +53,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 // hasWholeLog reports whether a member has acknowledged this leader's last entry.
 func (n *Node) hasWholeLog(id string, term uint64) bool {
 	last := n.raft.LastIndex()
-	count, _ := n.replication.count([]string{id}, term, func(f acknowledgment) bool { return f.match >= last })
+	count, _ := n.replication.followers.count([]string{id}, term, func(f acknowledgment) bool { return f.match >= last })
 	return count == 1
 }
 

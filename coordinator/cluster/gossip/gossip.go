@@ -47,6 +47,8 @@ type Member struct {
 	Name string
 	Addr string // gossip address, HOST:PORT
 	Meta
+
+	Joined time.Time // when this node learned that the member's process is alive, or alive again
 }
 
 // Event reports a membership change. Alive is true if the member joined or changed its Meta, and false if it left or
@@ -306,6 +308,10 @@ func (e eventDelegate) NotifyUpdate(n *memberlist.Node) { e.notify(n, true) }
 func (e eventDelegate) notify(n *memberlist.Node, alive bool) {
 	m := memberOf(n)
 	e.g.mu.Lock()
+	m.Joined = time.Now()
+	if known, ok := e.g.alive[n.Name]; ok {
+		m.Joined = known.Joined
+	}
 	e.g.seen[n.Name] = alive
 	if alive {
 		e.g.alive[n.Name] = m

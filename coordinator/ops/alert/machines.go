@@ -11,7 +11,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// findLostCoordinators adds the Raft members that are down. It ignores coordinators that were removed from the cluster.
+// findLostCoordinators adds the Raft members that are down, or that run without storing the leader's entries. It ignores
+// coordinators that were removed from the cluster.
 func findLostCoordinators(in Input, add func(string, problem)) {
 	voters := 0
 	up := 0
@@ -19,21 +20,30 @@ func findLostCoordinators(in Input, add func(string, problem)) {
 		if c.Voter {
 			voters++
 		}
-		if c.Voter && c.Alive {
+		if c.Voter && isUp(c) {
 			up++
 		}
 	}
+	count := fmt.Sprintf("%d of %d are up, %d needed", up, voters, voters/2+1)
 	for _, c := range in.Facts.Coordinators {
-		if c.Alive || c.Raft == "" {
+		if isUp(c) || c.Raft == "" {
 			continue
 		}
-		add(jobfile.WhenCoordinatorLost, problem{
+		p := problem{
 			key: c.ID, labels: map[string]string{"coordinator": c.ID},
-			text: fmt.Sprintf("coordinator %s is lost: %d of %d are up, %d needed", c.ID, up, voters, voters/2+1),
+			text: fmt.Sprintf("coordinator %s is lost: %s", c.ID, count),
 			todo: fmt.Sprintf("Restart it. If it is permanently gone, run \"cohort node remove %s\" and start a replacement", c.ID),
-		})
+		}
+		if c.Alive {
+			p.text = fmt.Sprintf("coordinator %s is running, but %s: %s", c.ID, c.Fault, count)
+			p.todo = "Check its disk, and that the other coordinators can reach its Raft port. \"cohort doctor\" checks both"
+		}
+		add(jobfile.WhenCoordinatorLost, p)
 	}
 }
+
+// isUp reports whether a coordinator counts toward the quorum. A leader's own fault is a lost quorum, not a lost coordinator.
+func isUp(c wire.Coordinator) bool { return c.Alive && (c.Leader || c.Fault == "") }
 
 // findFullDisks adds the nodes whose disk is nearly full. A coordinator with a full disk accepts no writes, and the
 // cluster accepts writes only while a majority of coordinators do.

@@ -20,6 +20,11 @@ import (
 // indexes.
 func (l *Log) Append(lines ...wire.AuditLine) error {
 	l.mu.Lock()
+	return l.appendAndUnlock(lines)
+}
+
+// appendAndUnlock is like Append for a caller that holds mu.
+func (l *Log) appendAndUnlock(lines []wire.AuditLine) error {
 	err := l.append(lines)
 	l.mu.Unlock()
 	if err != nil {
@@ -55,6 +60,11 @@ func (l *Log) append(lines []wire.AuditLine) error {
 		}
 		head = wire.AuditHead{Seq: line.Seq, Hash: hashLine(one)}
 		text = append(append(text, one...), '\n')
+	}
+	if l.BeforeWrite != nil {
+		if err := l.BeforeWrite(); err != nil {
+			return err
+		}
 	}
 	if err := l.prepareFile(); err != nil {
 		return err

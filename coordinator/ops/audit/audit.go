@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -24,6 +25,9 @@ type Config struct {
 	FileSize int64         // size in bytes at which a file is rotated; 0 means DefaultFileSize
 	Key      func() []byte // returns the HMAC key for student IDs, or nil if there is no key yet
 	Logger   *slog.Logger
+
+	StallTime   time.Duration // how long a request waits for the disk; 0 means without limit
+	BeforeWrite func() error  // lets simulations delay or fail a write; may be nil
 }
 
 // DefaultFileSize is the default size in bytes at which a file is rotated.
@@ -40,20 +44,20 @@ type Log struct {
 
 	refusals refusals
 
-	mu       sync.Mutex // guards the fields below
-	file     *os.File   // newest file; nil if none exists yet or it could not be opened
-	size     int64      // bytes of complete lines in file
-	begun    time.Time  // time of the first line in file
-	torn     bool       // file may have a partial line after size
-	dirty    bool       // something was written since the last sync
+	unreadable atomic.Pointer[[]string]  // see UnreadableFiles
+	warned     atomic.Pointer[time.Time] // when a failure was last logged
+
+	mu       diskLock  // guards the fields below
+	file     *os.File  // newest file; nil if none exists yet or it could not be opened
+	size     int64     // bytes of complete lines in file
+	begun    time.Time // time of the first line in file
+	torn     bool      // file may have a partial line after size
+	dirty    bool      // something was written since the last sync
 	head     wire.AuditHead
 	position uint64        // Raft index up to which all commands are recorded, except for attempts (see sums.go)
 	summed   uint64        // Raft index up to which all commands are recorded, including attempts
 	marked   uint64        // value of position when the last line was written
 	changed  chan struct{} // closed and replaced on every append
-	warned   time.Time     // when a failure was last logged
-
-	unreadable []string // see UnreadableFiles
 }
 
 // Open opens the trail for appending. If a crash or power failure left a partial line at the end, Open removes it and
@@ -65,6 +69,7 @@ func Open(c Config) (*Log, error) {
 	l := &Log{Config: c, changed: make(chan struct{}), failures: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "cohort_audit_failures_total", Help: "Number of failed writes to the audit log.",
 	})}
+	l.mu.turn = make(chan struct{}, 1)
 	l.refusals.counts = map[refusalKey]*refusalCount{}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create audit directory: %w", err)
@@ -155,13 +160,9 @@ const warnInterval = time.Minute
 // reportFailure counts a failure. It also logs it, unless a failure was logged within warnInterval.
 func (l *Log) reportFailure(err error) {
 	l.failures.Inc()
-	l.mu.Lock()
-	due := time.Since(l.warned) >= warnInterval
-	if due {
-		l.warned = time.Now()
-	}
-	l.mu.Unlock()
-	if due {
+	last := l.warned.Load()
+	isDue := last == nil || time.Since(*last) >= warnInterval
+	if isDue && l.warned.CompareAndSwap(last, new(time.Now())) {
 		l.Logger.Error("the audit trail cannot be written: writes will be recorded later, and reads of student data are rejected",
 			"folder", l.Dir, "error", err)
 	}

@@ -53,9 +53,10 @@ func isIOError(err error) bool {
 // UnreadableFiles returns the names of the rotated files that cannot be read, oldest first. The service updates the
 // list once a minute.
 func (l *Log) UnreadableFiles() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Clone(l.unreadable)
+	if names := l.unreadable.Load(); names != nil {
+		return slices.Clone(*names)
+	}
+	return nil
 }
 
 // reportUnreadable updates the result of UnreadableFiles, and logs the files that are new in it.
@@ -72,9 +73,7 @@ func (l *Log) reportUnreadable(files []rotatedFile) {
 			l.Logger.Error("an audit trail file is unreadable, so it is neither archived nor removed", "file", f.path, "error", f.err)
 		}
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.unreadable = names
+	l.unreadable.Store(&names)
 }
 
 // isRotated reports whether a newer file has begun since the line with the given number was written.

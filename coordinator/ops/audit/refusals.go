@@ -20,7 +20,7 @@ const (
 
 // refusals counts the refusals of the current periods.
 type refusals struct {
-	mu     sync.Mutex // lock it before Log.mu
+	mu     sync.Mutex // never held while the trail is written
 	counts map[refusalKey]*refusalCount
 }
 
@@ -58,22 +58,40 @@ func (l *Log) RecordRefusal(r *http.Request) {
 	if number == maxRefusals {
 		line.Text = "further refusals of this caller on this route are only counted, for up to an hour"
 	}
-	_ = l.Append(line) // Append reports its failure, and the request is refused anyway
+	_ = l.appendInTime(line) // the failure is counted, and the request is refused anyway
 }
 
 // endRefusalPeriods ends the periods that began at or before a time, and records how many of their refusals have no line.
 func (l *Log) endRefusalPeriods(began time.Time) {
-	l.refusals.mu.Lock()
-	defer l.refusals.mu.Unlock()
-	for key, c := range l.refusals.counts {
-		if c.since.After(began) {
-			continue
-		}
+	for key, c := range l.refusals.takeUntil(began) {
 		if c.count > maxRefusals && l.Append(c.summaryLine(key)) != nil {
-			return // the next call tries again
+			l.refusals.putBack(key, c) // the next call tries again
 		}
-		delete(l.refusals.counts, key)
 	}
+}
+
+// takeUntil removes and returns the periods that began at or before a time.
+func (r *refusals) takeUntil(began time.Time) map[refusalKey]*refusalCount {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	taken := map[refusalKey]*refusalCount{}
+	for key, c := range r.counts {
+		if !c.since.After(began) {
+			taken[key] = c
+			delete(r.counts, key)
+		}
+	}
+	return taken
+}
+
+// putBack continues a period that takeUntil has removed. It absorbs the refusals without a line of a period that has begun since.
+func (r *refusals) putBack(key refusalKey, c *refusalCount) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if newer := r.counts[key]; newer != nil {
+		c.count += max(0, newer.count-maxRefusals)
+	}
+	r.counts[key] = c
 }
 
 func (c *refusalCount) summaryLine(key refusalKey) wire.AuditLine {

@@ -22,6 +22,9 @@ const (
 // serveArchive prepares this coordinator's removal: it rotates the newest file, and archives all files. It commits the head
 // even if nothing is archived, so that the cluster can name the missing lines.
 func (s *Service) serveArchive(r *http.Request) (wire.AuditArchive, error) {
+	if err := s.c.Trail.refuseIfStalled(); err != nil {
+		return wire.AuditArchive{}, err
+	}
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
 	head, err := s.c.Trail.rotate()

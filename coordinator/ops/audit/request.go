@@ -29,13 +29,13 @@ func (l *Log) requestLine(ctx context.Context, method, pattern string, students 
 
 // appendRequest appends a line. Its error is meant for the client.
 func (l *Log) appendRequest(line wire.AuditLine) error {
-	err := l.Append(line)
+	err := l.appendInTime(line)
 	if err == nil {
 		return nil
 	}
 	// CodeNoLeader makes clients try another coordinator.
 	return &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
-		"coordinator %s cannot write its audit trail, so it rejects requests for student data: check its log for the cause", l.Node)}
+		"coordinator %s cannot write its audit trail, so it rejects requests for student data: check its disk and its log", l.Node)}
 }
 
 // Record wraps a handler that serves student data, and records each request just before its response starts. If

@@ -166,6 +166,9 @@ const pageLength = 1000
 
 // serveTrail returns a page of the trail. See trailParameters for the query parameters.
 func (s *Service) serveTrail(r *http.Request) (wire.AuditPage, error) {
+	if err := s.c.Trail.refuseIfStalled(); err != nil {
+		return wire.AuditPage{}, err
+	}
 	query := r.URL.Query()
 	var numbers [3]uint64
 	for k, name := range []string{"from", "last", "since"} {
@@ -198,6 +201,9 @@ func invalidParameter(q url.Values, name, why string) error {
 
 // serveCheck checks the whole trail.
 func (s *Service) serveCheck(_ *http.Request) (wire.AuditCheck, error) {
+	if err := s.c.Trail.refuseIfStalled(); err != nil {
+		return wire.AuditCheck{}, err
+	}
 	return s.c.Trail.Verify(s.knownTrail())
 }
 

@@ -1,7 +1,6 @@
-package cli
+package doctor
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -10,28 +9,28 @@ import (
 
 // checkConditions returns a warning for each alert condition that holds, and one for the conditions that no rule watches. err is
 // the error of the request that listed them. Coordinators of older releases lack the route.
-func checkConditions(conditions []wire.AlertCondition, err error) []finding {
-	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
+func checkConditions(conditions []wire.AlertCondition, err error) []Finding {
+	if isMissingRoute(err) {
 		return nil
 	}
 	if err != nil {
-		return []finding{{"alerts", "warn", fmt.Sprintf("not checked, because the conditions cannot be listed: %v", err)}}
+		return []Finding{{"alerts", "warn", fmt.Sprintf("not checked, because the conditions cannot be listed: %v", err)}}
 	}
-	var list []finding
+	var list []Finding
 	var unwatched []string
 	for _, c := range conditions {
 		if c.Count > 0 {
-			list = append(list, finding{c.Name, "warn", c.Text})
+			list = append(list, Finding{c.Name, "warn", c.Text})
 		}
 		if !c.Watched {
 			unwatched = append(unwatched, c.Name)
 		}
 	}
 	if len(list) == 0 {
-		list = append(list, finding{"alerts", "ok", fmt.Sprintf("none of the %d alert conditions holds", len(conditions))})
+		list = append(list, Finding{"alerts", "ok", fmt.Sprintf("none of the %d alert conditions holds", len(conditions))})
 	}
 	if len(unwatched) > 0 {
-		list = append(list, finding{"rules", "warn", "no alert rule watches " + strings.Join(unwatched, ", ") + ": set alerts.keep_defaults: true"})
+		list = append(list, Finding{"rules", "warn", "no alert rule watches " + strings.Join(unwatched, ", ") + ": set alerts.keep_defaults: true"})
 	}
 	return list
 }

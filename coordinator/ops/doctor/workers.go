@@ -1,4 +1,4 @@
-package cli
+package doctor
 
 import (
 	"slices"
@@ -8,12 +8,12 @@ import (
 
 // checkWorkers reports the addresses of workers to which the leader cannot connect, and the suspended workers and GPUs.
 // It fails if all workers are down.
-func checkWorkers(nodes []wire.NodeView) []finding {
+func checkWorkers(nodes []wire.NodeView) []Finding {
 	if len(nodes) == 0 {
 		return nil
 	}
 	if !slices.ContainsFunc(nodes, func(n wire.NodeView) bool { return n.Status != wire.NodeDown }) {
-		return []finding{{"workers", "bad", `all workers are down, so nothing trains or serves: start a worker, and see "cohort node list"`}}
+		return []Finding{{"workers", "bad", `all workers are down, so nothing trains or serves: start a worker, and see "cohort node list"`}}
 	}
 	var faults []string
 	for _, n := range nodes {
@@ -27,5 +27,5 @@ func checkWorkers(nodes []wire.NodeView) []finding {
 			faults = append(faults, text)
 		}
 	}
-	return []finding{summarizeFaults("workers", "the leader reports no unreachable or suspended worker", faults)}
+	return []Finding{Summarize("workers", "the leader reports no unreachable or suspended worker", faults)}
 }

@@ -1,4 +1,4 @@
-package cli
+package doctor
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 
 func TestCheckWorkers_WarnsOfUnreachableAddresses(t *testing.T) {
 	t.Parallel()
-	want := finding{"workers", "warn", "w2 is hidden; " + wire.UnreachableAdvice}
+	want := Finding{"workers", "warn", "w2 is hidden; " + wire.UnreachableAdvice}
 	if got := checkWorkers([]wire.NodeView{{}, {Unreachable: []string{"w2 is hidden"}}}); len(got) != 1 || got[0] != want {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -18,12 +18,9 @@ func TestCheckWorkers_WarnsOfSuspensions(t *testing.T) {
 	t.Parallel()
 	n := wire.Node{ID: "w2", Status: wire.NodeReady, GPUs: []wire.GPU{{}, {Fault: "it cannot be opened"}}}
 	n.Health.Suspension = &wire.Suspension{NodeFault: wire.NodeFault{Evidence: wire.EvidenceCheck, Reason: "its disk is full"}}
-	want := finding{"workers", "warn", "worker w2 is suspended: its disk is full; GPU 1 of worker w2 is suspended: it cannot be opened"}
+	want := Finding{"workers", "warn", "worker w2 is suspended: its disk is full; GPU 1 of worker w2 is suspended: it cannot be opened"}
 	if got := checkWorkers([]wire.NodeView{{Node: n}}); len(got) != 1 || got[0] != want {
 		t.Errorf("got %v, want %v", got, want)
-	}
-	if got := workerStatus(wire.NodeView{Node: n}); got != "suspended" {
-		t.Errorf("got the status %q, want suspended", got)
 	}
 }
 

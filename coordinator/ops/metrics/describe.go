@@ -13,7 +13,7 @@ func describeMetrics() map[string]desc {
 	gauge := func(name, help string, labels ...string) { add(prometheus.GaugeValue, name, help, labels...) }
 	counter := func(name, help string, labels ...string) { add(prometheus.CounterValue, name, help, labels...) }
 
-	gauge("raft_leader", "1 if this coordinator is the Raft leader, otherwise 0.")
+	gauge("raft_leader", "1 if this coordinator is the Raft leader and can commit writes, otherwise 0.")
 	gauge("raft_term", "Current Raft term of this coordinator.")
 	gauge("raft_applied_index", "Index of the last applied Raft log entry.")
 	gauge("raft_last_index", "Index of the last stored Raft log entry.")

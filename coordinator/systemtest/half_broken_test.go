@@ -1,0 +1,154 @@
+package systemtest
+
+import (
+	"context"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/service/admission"
+)
+
+// halfFault is a fault that leaves a machine running, with the symptoms that an operator must see. The leader is c1.
+type halfFault struct {
+	name  string
+	begin func(c *observedCluster) (end func())
+	want  symptoms
+}
+
+func halfFaults() []halfFault {
+	all := []string{"c1", "c2", "c3"}
+	c1 := []string{"c1"}
+	followers := []string{"c2", "c3"}
+	c3 := []string{"c3"}
+	return []halfFault{
+		{
+			name: "both followers cannot write",
+			begin: func(c *observedCluster) func() {
+				c.machines["c2"].disk.Fail(syscall.ENOSPC)
+				c.machines["c3"].disk.Fail(syscall.ENOSPC)
+				return c.machines.healDisks
+			},
+			want: symptoms{
+				NotReady: all, RefuseWrites: all, RefusePredictions: followers, HasNoLeaderGauge: true,
+				Notices: []string{"quorum-lost"}, EverFaulty: all, DoctorSeesOutage: true, Blamed: followers,
+			},
+		},
+		{
+			name: "a follower's Raft port is blocked",
+			begin: func(c *observedCluster) func() {
+				c.blocksRaftOfC3.Store(true)
+				return func() { c.blocksRaftOfC3.Store(false) }
+			},
+			want: symptoms{
+				NotReady: c3, RefuseWrites: c3, RefuseReads: c3, Notices: []string{"coordinator-lost"}, EverFaulty: c3, Blamed: c3,
+			},
+		},
+		{
+			name: "a follower's disk stalls",
+			begin: func(c *observedCluster) func() {
+				c.machines["c3"].disk.Freeze()
+				return c.machines.healDisks
+			},
+			want: symptoms{
+				NotReady: c3, NotServing: c3, RefusePredictions: c3, Notices: []string{"coordinator-lost", "disk-fault"}, EverFaulty: c3,
+				Blamed: c3,
+			},
+		},
+		{
+			name: "all disks stall",
+			begin: func(c *observedCluster) func() {
+				for _, m := range c.machines {
+					m.disk.Freeze()
+				}
+				return c.machines.healDisks
+			},
+			want: symptoms{
+				NotReady: all, RefuseWrites: all, RefusePredictions: all, HasNoLeaderGauge: true, Notices: []string{"quorum-lost"},
+				EverFaulty: c1, DoctorSeesOutage: true, Blamed: all,
+			},
+		},
+		{
+			name: "a follower's packets vanish",
+			begin: func(c *observedCluster) func() {
+				c.net.Silence("c3")
+				return func() { c.net.Heal("c3") }
+			},
+			// The follower cannot know that the others have a quorum, so it sends quorum-lost.
+			want: symptoms{Silent: c3, Notices: []string{"coordinator-lost", "quorum-lost"}, Blamed: c3},
+		},
+		{
+			name: "all disks are slow",
+			begin: func(c *observedCluster) func() {
+				for _, m := range c.machines {
+					m.disk.Delay(1500*time.Millisecond, 1900*time.Millisecond)
+				}
+				return c.machines.healDisks
+			},
+		},
+		{name: "overload", begin: (*observedCluster).overload, want: symptoms{Shed: c1}},
+		{name: "rolling restart", begin: (*observedCluster).restartInTurn},
+	}
+}
+
+func TestHalfBrokenCluster_ShowsItsFaultAndRecovers(t *testing.T) {
+	t.Parallel()
+	for _, fault := range halfFaults() {
+		t.Run(fault.name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := startObservedCluster(t)
+				defer c.close()
+				end := sync.OnceFunc(fault.begin(c))
+				defer end()
+				if d := cmp.Diff(fault.want, c.observeAfter(alertTime)); d != "" {
+					t.Fatalf("during the fault (-want +got):\n%s", d)
+				}
+				end()
+				sleep(time.Minute)
+				c.forgetHistory()
+				if d := cmp.Diff(symptoms{}, c.observeAfter(10*time.Second)); d != "" {
+					t.Errorf("after the fault (-want +got):\n%s", d)
+				}
+			})
+		})
+	}
+}
+
+// overload keeps the leader's admission queue full.
+func (c *observedCluster) overload() (end func()) {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var requests sync.WaitGroup
+	leader := c.coordinators["c1"].Admission()
+	for leader.LastShed() == 0 {
+		requests.Go(func() {
+			for ctx.Err() == nil {
+				if _, done, err := leader.Admit(ctx, admission.Students, false); err == nil {
+					sleep(4 * time.Second) // simulated work, which ends before its slot would expire
+					done()
+				}
+			}
+		})
+		synctest.Wait()
+	}
+	return func() {
+		cancel()
+		requests.Wait()
+	}
+}
+
+// restartInTurn restarts each coordinator. The pause makes the leader's retries back off, but stays below the delay of
+// coordinator-lost.
+func (c *observedCluster) restartInTurn() (end func()) {
+	for _, id := range c.ids {
+		c.stopGracefully(id)
+		c.writeFor(45 * time.Second)
+		c.startCoordinator(id)
+		c.await("the readiness of "+id, time.Minute, func() bool { return c.isReady(id) })
+	}
+	return func() {}
+}
