@@ -47,3 +47,16 @@ test('the page goes on when the leader ends', async () => {
   await page.getByRole('link', { name: after }).first().waitFor()
   await page.getByRole('button', { name: `Stop ${after}` }).waitFor()
 })
+
+test('the Cluster screen reports a lost quorum, and calls no survivor ready', async () => {
+  const [survivor, ...others] = all
+  if (!survivor) throw new Error('no coordinator is running')
+  all = [survivor]
+  await Promise.all(others.map((c) => c.close()))
+
+  const page = await browser.newPage()
+  await page.goto(`${survivor.url}/#/cluster`)
+  await page.getByRole('alert').filter({ hasText: 'No quorum' }).waitFor()
+  const table = page.getByRole('table', { name: 'Coordinators' })
+  expect(await table.innerText()).not.toContain('ready')
+})

@@ -10,18 +10,21 @@ import { Detail, Name } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
+import { Coordinators, Outage } from './cluster-coordinators'
 import { GPUs } from './cluster-gpus'
 import { Rounds } from './rounds'
 
 export function Cluster() {
   const nodes = useLive<Node[]>('/v1/nodes', '10s')
+  const coordinators = useLive<Coordinator[]>('/v1/coordinators', '10s')
   return (
     <>
       <h1>Cluster</h1>
+      <Outage of={coordinators.value} />
       <Workers nodes={nodes} />
       <GPUs nodes={nodes.value ?? []} />
       <Rounds />
-      <Coordinators />
+      <Coordinators all={coordinators} />
     </>
   )
 }
@@ -174,43 +177,5 @@ function Drain({ node: n }: { node: Node }) {
       text="The worker is taken out of service. Its tasks move to other workers without losing progress."
       run={() => write(path('nodes', n.id, 'drain'))}
     />
-  )
-}
-
-function Coordinators() {
-  const all = useLive<Coordinator[]>('/v1/coordinators', '10s')
-  return (
-    <section>
-      <h2>Coordinators</h2>
-      <Loaded live={all}>
-        {(list) => (
-          <Table
-            caption="Coordinators"
-            id={(c) => c.id}
-            rows={list}
-            columns={[
-              { head: 'State', cell: (c) => <State of={c.alive ? 'ready' : 'down'} /> },
-              { head: 'Coordinator', main: true, cell: (c) => c.id },
-              {
-                head: 'Role',
-                cell: (c) => (c.leader ? 'leader' : c.voter ? 'voter' : 'non-voter (catching up)'),
-              },
-              { head: 'Address', wide: true, cell: (c) => c.http },
-              { head: 'Version', wide: true, cell: (c) => c.version },
-            ]}
-          />
-        )}
-      </Loaded>
-      <Loaded live={all}>
-        {(list) =>
-          list.length === 1 && (
-            <p class="dim">
-              This cluster has one coordinator, so a disk failure would lose its state. To add two more
-              coordinators, see <code>cohort docs cluster</code>.
-            </p>
-          )
-        }
-      </Loaded>
-    </section>
   )
 }

@@ -20,6 +20,8 @@ const looks: Record<string, [tone: string, sign: string]> = {
   failed: ['bad', '✕'],
   firing: ['bad', '!'],
   suspended: ['bad', '!'],
+  stalled: ['bad', '!'],
+  'no quorum': ['bad', '!'],
   down: ['bad', '✕'],
   missed: ['bad', '✕'],
   stuck: ['bad', '!'],
