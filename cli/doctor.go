@@ -28,7 +28,7 @@ func (p *program) doctorCommand() *cli.Command {
 	c.Description = "On a machine with GPUs, doctor trains a few steps on each GPU and compares the weights with the CPU's.\n\n" +
 		"Each alert condition that holds is a warning, regardless of rules, delays and acknowledgements.\n\n" +
 		"The exit code is 0 if no check failed, 1 if a check failed, for example because all workers are down, and " +
-		"7 if the cluster at --addr is unreachable or accepts no writes."
+		"7 if the cluster at an explicit --addr is unreachable or accepts no writes."
 	return c
 }
 

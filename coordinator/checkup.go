@@ -29,6 +29,9 @@ func (n *Node) checkUp() wire.Checkup {
 	if err := cmp.Or(n.disk.Fault(), n.audit.Stall()); err != nil {
 		c.DiskFault = err.Error()
 	}
+	if err := n.consensus.Stall(); err != nil {
+		c.Stall = err.Error()
+	}
 	if at := n.consensus.LastCorruptSnapshot(); !at.IsZero() {
 		c.LastCorruptSnapshot = c.Time - time.Since(at).Milliseconds() // on the same clock as c.Time
 	}

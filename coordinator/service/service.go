@@ -14,6 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -89,7 +90,8 @@ func (c *Core) CommitAs(ctx context.Context, actor string, number wire.Number, b
 func (c *Core) Try(ctx context.Context, number wire.Number, body any) {
 	out, err := c.Commit(ctx, number, body)
 	switch {
-	case err == nil, isTransient(err):
+	case err == nil, errors.Is(err, consensus.ErrNotLeader), errors.Is(err, consensus.ErrUnknown),
+		errors.Is(err, consensus.ErrBusy), errors.Is(err, context.Canceled):
 	case out.Code != wire.OK:
 		c.Log.Debug("a command was superseded", "command", number, "reason", out.Error)
 	default:

@@ -33,6 +33,7 @@ type symptoms struct {
 	HasNoLeaderGauge     bool // cohort_raft_leader is 0 everywhere, so the shipped Prometheus rule fires
 
 	RefuseWrites, RefuseReads, RefusePredictions []string // with status 503
+	RefuseTracking, RefuseSearches               []string // likewise, for MLflow's writes and reads
 	Shed                                         []string // reject attempts with status 429
 	Hang                                         []string // do not respond to some request within promptly
 
@@ -55,6 +56,7 @@ type observedCluster struct {
 	*simCluster
 	machines       machines
 	blocksRaftOfC3 atomic.Bool
+	buffersAudit   atomic.Bool // the page cache absorbs the writes of the audit trails
 	box            *recordingReceiver
 	attempts       atomic.Int64
 
@@ -79,7 +81,12 @@ func startObservedCluster(t *testing.T) *observedCluster {
 		t: t, ids: coordinatorIDs, rules: rules, receivers: []notify.Named{{Receiver: c.box, Name: "box"}}, wrapRaftDial: c.filterRaft,
 		configure: func(config *coordinator.Config) {
 			c.machines.install(config)
-			config.AuditDisk = c.machines[config.ID].disk.Write
+			config.AuditDisk = func() error {
+				if c.buffersAudit.Load() {
+					return nil
+				}
+				return c.machines[config.ID].disk.Write()
+			}
 			config.Timings = consensus.DefaultTimings()
 			raftOverTCP(config)
 		},
@@ -228,6 +235,8 @@ func (c *observedCluster) observeCoordinator(id string, s *symptoms) {
 		{http.MethodGet, "/ready", "", &s.NotReady},
 		{http.MethodGet, "/serving", "", &s.NotServing},
 		{http.MethodGet, "/v1/jobs", "", &s.RefuseReads},
+		{http.MethodPost, "/api/2.0/mlflow/experiments/search", `{"max_results": 1}`, &s.RefuseSearches},
+		{http.MethodPost, "/api/2.0/mlflow/experiments/create", fmt.Sprintf(`{"name": "e%d"}`, c.attempts.Add(1)), &s.RefuseTracking},
 		{http.MethodPost, "/invocations", `{"instances": []}`, &s.RefusePredictions}, // audited even without a model
 	} {
 		status, _ := c.send(id, r.method, r.path, r.body)

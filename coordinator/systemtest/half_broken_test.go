@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"syscall"
 	"testing"
@@ -34,7 +35,7 @@ func halfFaults() []halfFault {
 				return c.machines.healDisks
 			},
 			want: symptoms{
-				NotReady: all, RefuseWrites: all, RefusePredictions: followers, HasNoLeaderGauge: true,
+				NotReady: all, RefuseWrites: all, RefuseTracking: all, RefusePredictions: followers, HasNoLeaderGauge: true,
 				Notices: []string{"quorum-lost"}, EverFaulty: all, DoctorSeesOutage: true, Blamed: followers,
 			},
 		},
@@ -45,7 +46,8 @@ func halfFaults() []halfFault {
 				return func() { c.blocksRaftOfC3.Store(false) }
 			},
 			want: symptoms{
-				NotReady: c3, RefuseWrites: c3, RefuseReads: c3, Notices: []string{"coordinator-lost"}, EverFaulty: c3, Blamed: c3,
+				NotReady: c3, RefuseWrites: c3, RefuseReads: c3, RefuseTracking: c3, RefuseSearches: c3,
+				Notices: []string{"coordinator-lost"}, EverFaulty: c3, Blamed: c3,
 			},
 		},
 		{
@@ -68,7 +70,7 @@ func halfFaults() []halfFault {
 				return c.machines.healDisks
 			},
 			want: symptoms{
-				NotReady: all, RefuseWrites: all, RefusePredictions: all, HasNoLeaderGauge: true, Notices: []string{"quorum-lost"},
+				NotReady: all, RefuseWrites: all, RefuseTracking: all, RefusePredictions: all, HasNoLeaderGauge: true, Notices: []string{"quorum-lost"},
 				EverFaulty: c1, DoctorSeesOutage: true, Blamed: all,
 			},
 		},
@@ -119,6 +121,27 @@ func TestHalfBrokenCluster_ShowsItsFaultAndRecovers(t *testing.T) {
 	}
 }
 
+func TestStalledDiskOfLeader_FailsNoAttempt(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c := startObservedCluster(t)
+		defer c.close()
+		defer c.machines.healDisks()
+		c.buffersAudit.Store(true)
+		c.machines["c1"].disk.Freeze()
+		var attempts sync.WaitGroup
+		for range 70 {
+			attempts.Go(func() {
+				if got := c.sendAttempt("c2"); got != http.StatusAccepted {
+					t.Errorf("status = %d, want 202 from the next leader", got)
+				}
+			})
+			sleep(100 * time.Millisecond)
+		}
+		attempts.Wait()
+	})
+}
+
 // overload keeps the leader's admission queue full.
 func (c *observedCluster) overload() (end func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
@@ -127,8 +150,9 @@ func (c *observedCluster) overload() (end func()) {
 	for leader.LastShed() == 0 {
 		requests.Go(func() {
 			for ctx.Err() == nil {
-				if _, done, err := leader.Admit(ctx, admission.Students, false); err == nil {
-					sleep(4 * time.Second) // simulated work, which ends before its slot would expire
+				_, done, err := leader.Admit(ctx, admission.Students, false)
+				sleep(4 * time.Second) // the work, which ends before its slot would expire, or the pause before a retry
+				if err == nil {
 					done()
 				}
 			}

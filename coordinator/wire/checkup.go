@@ -32,6 +32,8 @@ type Checkup struct {
 	ReportsOutage bool `json:"reports_outage,omitempty"`
 	// DiskFault describes a write that has stalled or failed recently.
 	DiskFault string `json:"disk_fault,omitempty"`
+	// Stall is the reason why the coordinator cannot commit although it is the leader.
+	Stall string `json:"stall,omitempty"`
 	// LastCorruptSnapshot is the last time at which the coordinator's Raft snapshot was known to be corrupt, in Unix
 	// milliseconds; 0 if never. The coordinator replaces a corrupt snapshot.
 	LastCorruptSnapshot int64 `json:"last_corrupt_snapshot_ms,omitempty"`

@@ -32,8 +32,10 @@ func (a *api) coordinatorRoutes() []route.Route {
 		route.Anywhere("GET /v1/coordinators", route.Readers, route.NoBody(a.listCoordinators), "List coordinators"),
 		route.OnLeader("POST /v1/coordinators/join", route.Coordinator, route.JSON(a.joinCoordinator), "Join a coordinator to the cluster"),
 		route.OnLeader("POST /v1/coordinators/init", route.Admin, route.NoBody(a.confirmCluster), "Confirm a newly bootstrapped cluster"),
-		route.OnLeader("POST /v1/coordinators/transfer", route.Admin, route.JSON(a.transferLeadership), "Transfer leadership to another coordinator"),
-		route.OnLeader("POST /v1/coordinators/{id}/remove", route.Admin, route.NoBody(a.removeCoordinator), "Remove a coordinator permanently"),
+		route.OnLeader("POST /v1/coordinators/transfer", route.Admin, route.JSON(a.transferLeadership),
+			"Transfer leadership to another coordinator").With(route.DuringStall),
+		route.OnLeader("POST /v1/coordinators/{id}/remove", route.Admin, route.NoBody(a.removeCoordinator),
+			"Remove a coordinator permanently").With(route.DuringStall),
 		route.OnLeader("POST /v1/upgrade/finish", route.Admin, route.NoBody(a.finishUpgrade), "Finish an upgrade by raising the cluster's feature level"),
 	}
 }

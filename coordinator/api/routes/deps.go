@@ -92,6 +92,8 @@ type Consensus interface {
 	CaughtUp() bool
 	// Stall returns the reason while this node leads but cannot commit, and nil otherwise.
 	Stall() error
+	// Committing returns a context that is canceled when this node stalls, with the reason as its cause.
+	Committing() context.Context
 }
 
 // Leases tracks the workers' leases. Leases are kept in the leader's memory, so only the leader's handlers use them.

@@ -48,6 +48,7 @@ func (s *solo) LeaderTerm() context.Context        { return context.Background()
 func (s *solo) Leader() (id, addr string)          { return "c1", "" }
 func (s *solo) Voters() ([]string, error)          { return []string{"c1"}, nil }
 func (s *solo) Stall() error                       { return nil }
+func (s *solo) Committing() context.Context        { return context.Background() }
 func (s *solo) CaughtUp() bool                     { return true }
 
 // bench is a test fixture that serves the API on a single-node cluster. The test acts as the worker.

@@ -1,12 +1,15 @@
 package routes
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/service"
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -59,17 +62,42 @@ func (a *api) isForwarded(r *http.Request) bool {
 	return role == wire.RoleCoordinator || a.isOpen(r)
 }
 
-// serveAdmitted calls a handler once admission control lets the request through. A rejected request's body is not
-// parsed: net/http discards it and keeps the connection open.
-func (a *api) serveAdmitted(class admission.Class, h route.Func, w http.ResponseWriter, r *http.Request) error {
-	ctx, done, err := a.Admission.Admit(r.Context(), class, a.isForwarded(r))
-	if errors.Is(err, admission.ErrOverloaded) {
+// serve calls a handler unless the caller has too many requests in progress or the coordinator is overloaded. A rejected
+// request's body is not parsed: net/http discards it and keeps the connection open.
+func (a *api) serve(class admission.Class, h route.Func, w http.ResponseWriter, r *http.Request) error {
+	arrived := time.Now()
+	isForwarded := a.isForwarded(r)
+	ctx, done, err := a.awaitTurn(r.Context(), class, isForwarded)
+	if err == nil {
+		defer done()
+		return h(w, r.WithContext(ctx))
+	}
+	if service.APIError(err).Code == wire.CodeTooMany {
 		w.Header().Set("Retry-After", retryAfter)
-		return &wire.Error{Code: wire.CodeTooMany, Message: "the cluster is overloaded and did not process the request: retry it later"}
+		if !isForwarded { // a forwarded request occupies a slot of its follower
+			a.Admission.HoldRejection(r.Context(), arrived)
+		}
+	}
+	return err
+}
+
+// awaitTurn blocks until the caller's limit and the admission control let a request run. The caller serves it with the returned
+// context, and then calls done. A rejected request counts toward neither limit.
+func (a *api) awaitTurn(ctx context.Context, class admission.Class, isForwarded bool) (_ context.Context, done func(), err error) {
+	uncount, err := a.inFlight.begin(access.Of(ctx))
+	if err != nil {
+		return ctx, nil, err
+	}
+	ctx, release, err := a.Admission.Admit(ctx, class, isForwarded)
+	if errors.Is(err, admission.ErrOverloaded) {
+		err = &wire.Error{Code: wire.CodeTooMany, Message: "the cluster is overloaded and did not process the request: retry it later"}
 	}
 	if err != nil {
-		return err
+		uncount()
+		return ctx, nil, err
 	}
-	defer done()
-	return h(w, r.WithContext(ctx))
+	return ctx, func() {
+		release()
+		uncount()
+	}, nil
 }

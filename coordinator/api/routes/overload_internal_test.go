@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/service/route"
@@ -39,6 +40,8 @@ func TestOverload_ShedsOnlyOrdinaryRequests(t *testing.T) {
 		a := newGuardedAPI(t)
 		overload(t, a.Admission)
 		const plaintext route.Callers = 0
+		var requests sync.WaitGroup // all are sent at once, because the overload ends while rejections are held
+		defer requests.Wait()
 		for _, c := range []struct {
 			from         route.Callers
 			method, path string
@@ -70,14 +73,48 @@ func TestOverload_ShedsOnlyOrdinaryRequests(t *testing.T) {
 				r.TLS = &tls.ConnectionState{}
 				testCallers[c.from](r)
 			}
-			a.mux.ServeHTTP(w, r)
 			status, after := http.StatusTeapot, "" // the handler ran
 			if c.shed {
 				status, after = http.StatusTooManyRequests, "1"
 			}
-			if got := w.Header().Get("Retry-After"); w.Code != status || got != after {
-				t.Errorf("%+v: status %d, Retry-After %q; want %d, %q", c, w.Code, got, status, after)
+			requests.Go(func() {
+				a.mux.ServeHTTP(w, r)
+				if got := w.Header().Get("Retry-After"); w.Code != status || got != after {
+					t.Errorf("%+v: status %d, Retry-After %q; want %d, %q", c, w.Code, got, status, after)
+				}
+			})
+		}
+	})
+}
+
+func TestOverload_HoldsRejectionsWithoutDelayingOthers(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		a := newGuardedAPI(t)
+		overload(t, a.Admission)
+		send := func(from route.Callers, path string) time.Duration {
+			r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, nil)
+			if from != 0 {
+				r.TLS = &tls.ConnectionState{}
+				testCallers[from](r)
 			}
+			start := time.Now()
+			a.mux.ServeHTTP(httptest.NewRecorder(), r)
+			return time.Since(start)
+		}
+		var rejected sync.WaitGroup
+		defer rejected.Wait()
+		rejected.Go(func() {
+			if got := send(route.App, "/v1/students/s/attempts"); got != time.Second {
+				t.Errorf("the rejection took %v of simulated time, want 1s", got)
+			}
+		})
+		synctest.Wait()
+		if got := len(a.inFlight.count); got != 0 {
+			t.Errorf("%d callers have requests in progress, want a held rejection not to count", got)
+		}
+		if got := send(0, "/v1/nodes/w1/renew"); got != 0 {
+			t.Errorf("a lease renewal took %v of simulated time, want no wait", got)
 		}
 	})
 }

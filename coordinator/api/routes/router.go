@@ -9,7 +9,6 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/service"
-	"cohort/coordinator/service/admission"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 )
@@ -40,10 +39,11 @@ func (a *api) register(rt route.Route) {
 // withForwarding wraps a route's handler so that requests are forwarded to another coordinator when necessary. Only the
 // coordinator that finally serves a request records it in the audit trail.
 func (a *api) withForwarding(rt route.Route) route.Func {
+	serve := a.refuseDuringStall(rt)
 	if rt.Leader && rt.Has(route.Idempotent) {
-		return a.acrossLeaders(a.recordRequests(rt, markLeaderChange(rt.Serve)))
+		return a.acrossLeaders(a.recordRequests(rt, markLeaderChange(serve)))
 	}
-	h := a.recordRequests(rt, rt.Serve)
+	h := a.recordRequests(rt, serve)
 	switch {
 	case rt.Leader:
 		return a.onLeader(h, a.forward)
@@ -77,17 +77,6 @@ func (a *api) recordRequests(rt route.Route, h route.Func) route.Func {
 	}
 }
 
-// serve calls a handler unless the caller has too many requests in progress or the coordinator is overloaded.
-func (a *api) serve(class admission.Class, h route.Func, w http.ResponseWriter, r *http.Request) error {
-	done, err := a.inFlight.begin(access.Of(r.Context()))
-	if err != nil {
-		w.Header().Set("Retry-After", retryAfter)
-		return err
-	}
-	defer done()
-	return a.serveAdmitted(class, h, w, r)
-}
-
 // onLeader returns a handler that calls h if this node is the leader, and otherwise calls forward. Before a read, a
 // majority must confirm the leadership, because a leader that was paused may not know yet that it was replaced.
 func (a *api) onLeader(h, forward route.Func) route.Func {
@@ -99,7 +88,7 @@ func (a *api) onLeader(h, forward route.Func) route.Func {
 		ctx, cancel := context.WithCancelCause(r.Context())
 		defer cancel(nil)
 		defer context.AfterFunc(leaderCtx, func() { cancel(context.Cause(leaderCtx)) })() //nolint:contextcheck // losing leadership also cancels the request
-		if r.Method == http.MethodGet || r.Method == http.MethodHead || a.routes[r.Pattern].Has(route.ReadOnly) {
+		if a.routes[r.Pattern].IsRead(r) {
 			if err := a.Consensus.VerifyLeader(ctx); err != nil {
 				return err
 			}

@@ -282,6 +282,7 @@ type leading struct{ Consensus }
 func (leading) VerifyLeader(context.Context) error { return nil }
 func (leading) Serving() (context.Context, bool)   { return context.Background(), true }
 func (leading) Stall() error                       { return nil }
+func (leading) Committing() context.Context        { return context.Background() }
 func (leading) CaughtUp() bool                     { return true }
 
 // following is a node that is a follower.

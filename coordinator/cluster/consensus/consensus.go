@@ -29,12 +29,11 @@ var (
 	ErrNotLeader = errors.New("this coordinator is not the leader")
 	// ErrBusy means that the leader's queue is full. Nothing was proposed.
 	ErrBusy = errors.New("the leader is overloaded: too many commands are queued")
-	// ErrUnknown means that this node lost the leadership, or stalled, before the command was committed. The command may or
-	// may not be committed later. Retry it with the same request ID.
-	ErrUnknown = errors.New("it is unknown whether the command was committed")
+	// ErrUnknown means that this node lost the leadership before the command was committed. The command may or may not
+	// be committed later. Retry it with the same request ID.
+	ErrUnknown = errors.New("leadership was lost, so it is unknown whether the command was committed")
 
-	errLeadershipLost = fmt.Errorf("leadership was lost, so %w", ErrUnknown)
-	errRaft           = errors.New("consensus") // wraps any other Raft error
+	errRaft = errors.New("consensus") // wraps any other Raft error
 )
 
 // Peer is a member's ID and the address of its Raft transport.
@@ -117,7 +116,7 @@ type Node struct {
 	operations  *operations
 	leaderTerm  *leaderTerm
 	caughtUp    atomic.Bool                     // see CaughtUp
-	stall       atomic.Pointer[stall]           // see Stall
+	committing  atomic.Pointer[context.Context] // see Committing
 	rejoined    atomic.Uint64                   // log index below which this member does not vote; see WithholdVote
 	disk        *diskwatch.Monitor              // may be nil
 	ballast     atomic.Pointer[ballast.Ballast] // makes garbage collection rarer until the node has caught up
@@ -169,7 +168,8 @@ func Open(c Config) (*Node, error) {
 	n.leaderTerm = watchLeaderTerm(n.raft)
 	n.loops.Go(func() { n.replication.inbox.run(c.Transport.Consumer(), n.down) })
 	n.loops.Go(n.sendHeartbeats)
-	n.loops.Go(n.watchCommits)
+	markStalled := n.markCommitting()
+	n.loops.Go(func() { n.watchCommits(markStalled) })
 	n.loops.Go(func() { n.fsm.hashes.run(n.stopped) })
 	if limit := cmp.Or(c.Snapshots, DefaultSnapshots()).Replay; c.Dir != "" && limit > 0 {
 		n.saver.Go(func() { n.boundReplay(limit) })
@@ -301,9 +301,6 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 				"upgrade all coordinators, then run \"cohort operator upgrade finish\"", env.Number, need, have),
 		}
 	}
-	if err := n.Stall(); err != nil {
-		return wire.Outcome{}, err
-	}
 	n.proposing.RLock()
 	defer n.proposing.RUnlock()
 	n.proposals.Add(1)
@@ -317,7 +314,7 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	}
 	out, err := commit(ctx, env)
 	if errors.Is(err, errRaft) { // the log write failed, for example on a full disk, and Raft steps down
-		err = fmt.Errorf("%w: %w", errLeadershipLost, err)
+		err = fmt.Errorf("%w: %w", ErrUnknown, err)
 	}
 	return out, err
 }
@@ -354,14 +351,11 @@ func (n *Node) await(ctx context.Context, start func() raft.Future) error {
 	}
 	select {
 	case <-interrupted:
-		if err := n.Stall(); err != nil {
-			return fmt.Errorf("%w; %w", err, ErrUnknown)
-		}
-		return errLeadershipLost
+		return ErrUnknown
 	case err := <-done:
 		return translateRaftError(err)
 	case <-n.down:
-		return errLeadershipLost
+		return ErrUnknown
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -370,15 +364,15 @@ func (n *Node) await(ctx context.Context, start func() raft.Future) error {
 // translateRaftError converts a Raft error to one of this package's errors.
 func translateRaftError(err error) error {
 	switch {
-	case err == nil, errors.Is(err, ErrStalled):
-		return err
+	case err == nil:
+		return nil
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress),
 		errors.Is(err, raft.ErrRaftShutdown):
 		return ErrNotLeader
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return ErrBusy
 	case errors.Is(err, raft.ErrLeadershipLost), errors.Is(err, raft.ErrAbortedByRestore):
-		return errLeadershipLost
+		return ErrUnknown
 	}
 	return fmt.Errorf("%w: %w", errRaft, err)
 }

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -33,7 +32,7 @@ func (n *Node) commitAfterDryRun(ctx context.Context, env wire.Envelope) (wire.O
 	select {
 	case n.dryRunTurn <- struct{}{}:
 	case <-n.operations.interruption():
-		return wire.Outcome{}, cmp.Or(n.Stall(), ErrNotLeader)
+		return wire.Outcome{}, ErrNotLeader
 	case <-ctx.Done():
 		return wire.Outcome{}, ctx.Err()
 	}

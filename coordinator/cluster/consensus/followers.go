@@ -24,7 +24,7 @@ type followerState struct {
 	stored  time.Time // when it was last known to have the whole log, or more of it than before
 
 	receivesSnapshot bool // a snapshot is being sent to it
-	failedSnapshot   bool // the previous snapshot was not installed
+	failedSnapshots  int  // consecutive snapshots that were not installed
 }
 
 // acknowledgment is what a member has acknowledged in a term.
@@ -65,7 +65,7 @@ func (all *followers) recordResponse(id raft.ServerID, ack acknowledgment, lastL
 		// Heartbeats report lastLog too, so a disk that is too slow for a request's timeout still shows progress.
 		if hasReturned || lastLog != f.lastLog || f.match >= leaderLast {
 			f.stored = now
-			f.failedSnapshot = false
+			f.failedSnapshots = 0
 		}
 		f.heard = now
 		f.lastLog = lastLog
@@ -82,15 +82,19 @@ func (all *followers) recordSnapshot(id raft.ServerID, term uint64, install func
 	isInstalled := install()
 	all.update(id, term, func(f *followerState) {
 		f.receivesSnapshot = false
-		f.failedSnapshot = !isInstalled
+		f.failedSnapshots++
 		if isInstalled {
+			f.failedSnapshots = 0
 			f.stored = time.Now()
 		}
 	})
 }
 
+// maxFailedSnapshots lets a long transfer break once.
+const maxFailedSnapshots = 2
+
 // notStoring returns those of the given members that have stored nothing for longer than limit. A snapshot may take any
-// time, unless it repeats a snapshot that has failed.
+// time, unless the previous snapshots have failed.
 func (all *followers) notStoring(ids []string, term uint64, limit time.Duration) (found []string) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -99,7 +103,7 @@ func (all *followers) notStoring(ids []string, term uint64, limit time.Duration)
 		if f == nil || f.term != term {
 			continue
 		}
-		isCatchingUp := f.receivesSnapshot && !f.failedSnapshot
+		isCatchingUp := f.receivesSnapshot && f.failedSnapshots < maxFailedSnapshots
 		if !isCatchingUp && time.Since(f.stored) > limit {
 			found = append(found, id)
 		}

@@ -50,6 +50,12 @@ func TestFollowers_ReportOnlyMembersThatStoreNothing(t *testing.T) {
 				sendSnapshot(all, (seconds+1)*time.Second, true)
 			}
 		}, false},
+		{"receives a snapshot again", func(all *followers, second uint64) {
+			respond(all, 7, 7)
+			if second%31 == 0 {
+				sendSnapshot(all, 30*time.Second, second > 0)
+			}
+		}, false},
 		{"fails to store snapshots", func(all *followers, second uint64) {
 			respond(all, 7, 7)
 			if second%10 == 5 {

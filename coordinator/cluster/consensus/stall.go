@@ -11,33 +11,40 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// ErrStalled means that this node leads, but cannot commit. Nothing was proposed, unless the error also wraps ErrUnknown.
+// ErrStalled means that this node leads, but cannot commit.
 var ErrStalled = errors.New("the leader cannot commit writes")
 
-// stallCheckInterval is the time between two checks of a leader's progress.
-const stallCheckInterval = 500 * time.Millisecond
+const (
+	// stallCheckInterval is the time between two checks of a leader's progress.
+	stallCheckInterval = 500 * time.Millisecond
+	// handOverTime is how long a leader with a faulty disk has to hand over the leadership, before it counts as stalled.
+	// Waiting requests survive a hand-over, but not a stall.
+	handOverTime = 2 * time.Second
+)
 
 // Stall returns an error that wraps ErrStalled while this node leads but cannot commit, and nil otherwise. Raft does not
 // depose such a leader, because members that cannot write still respond to heartbeats. Stall never waits for the disk.
+//
+// Proposals keep waiting during a stall. A caller that must not wait watches Committing.
 func (n *Node) Stall() error {
-	s := n.stall.Load()
-	if s == nil || s.term != n.Term() || !n.IsLeader() {
+	if !n.IsLeader() {
 		return nil
 	}
-	return s.reason
+	return context.Cause(n.Committing())
 }
 
-// stall is the reason why the leader of a term cannot commit.
-type stall struct {
-	term   uint64
-	reason error
+// Committing returns a context that is cancelled when this node stalls, with the reason as its cause.
+func (n *Node) Committing() context.Context { return *n.committing.Load() }
+
+// markCommitting replaces the result of Committing, and returns the function that cancels it.
+func (n *Node) markCommitting() context.CancelCauseFunc {
+	ctx, markStalled := context.WithCancelCause(context.Background())
+	n.committing.Store(&ctx)
+	return markStalled
 }
 
-// watchCommits maintains the result of Stall until the node is closed.
-//
-// A stall ends only when the backlog is empty. The proposals that it interrupts stay in the log, and the next commands
-// must be decided on a state that includes them.
-func (n *Node) watchCommits() {
+// watchCommits maintains the result of Committing until the node is closed.
+func (n *Node) watchCommits(markStalled context.CancelCauseFunc) {
 	ticker := time.NewTicker(stallCheckInterval)
 	defer ticker.Stop()
 	var progress Progress
@@ -47,29 +54,22 @@ func (n *Node) watchCommits() {
 		case <-n.stopped:
 			return
 		}
-		term := n.Term()
 		applied, hasBacklog := n.Backlog()
-		isWaiting := hasBacklog && n.IsLeader()
-		waited := progress.Update(term, applied, isWaiting)
-		if !isWaiting {
-			n.stall.Store(nil)
-			continue
+		waited := progress.Update(n.Term(), applied, hasBacklog && n.IsLeader())
+		var reason error
+		if waited > n.timings.Stall() {
+			reason = n.commitFacts(waited).stallReason(n.timings)
 		}
-		if reason := n.commitFacts(waited).stallReason(n.timings); reason != nil {
-			n.beginStall(stall{term, reason})
+		wasStalled := n.Committing().Err() != nil
+		switch {
+		case reason != nil && !wasStalled:
+			markStalled(reason)
+			// The log may be on the stalled disk, and must not keep the stall from ending.
+			n.loops.Go(func() { n.log.Error("writes are refused until the leader can commit again", "reason", reason) })
+		case reason == nil && wasStalled:
+			markStalled = n.markCommitting()
 		}
 	}
-}
-
-// beginStall refuses further proposals, and releases the callers that wait for earlier proposals.
-func (n *Node) beginStall(s stall) {
-	previous := n.stall.Swap(&s)
-	if previous != nil && previous.term == s.term {
-		return
-	}
-	n.operations.interrupt()
-	// The log may be on the stalled disk, and must not keep the stall from ending.
-	n.loops.Go(func() { n.log.Error("writes are refused until the leader can commit again", "reason", s.reason) })
 }
 
 // commitFacts is what a leader with a backlog knows about its progress.
@@ -95,7 +95,7 @@ func (f commitFacts) stallReason(t Timings) error {
 	switch {
 	case f.waited <= t.Stall():
 		return nil
-	case f.diskFault != nil:
+	case f.diskFault != nil && f.waited > t.Stall()+handOverTime:
 		return fmt.Errorf("%w: its own disk is faulty: %v", ErrStalled, f.diskFault) //nolint:errorlint // callers must not take the disk for theirs
 	case f.voters-len(f.behind) <= f.voters/2:
 		return fmt.Errorf("%w: its log entries are not being stored by %s: check the disks and the network",
@@ -121,9 +121,6 @@ func (n *Node) StalledVoters() []string {
 // it, even if the caller has given up.
 func (n *Node) awaitCommit(ctx context.Context, start func() raft.Future) error {
 	return n.await(ctx, func() raft.Future {
-		if err := n.Stall(); err != nil {
-			return failedFuture{err}
-		}
 		n.proposals.Add(1)
 		defer n.proposals.Add(-1)
 		f := start()
@@ -131,11 +128,6 @@ func (n *Node) awaitCommit(ctx context.Context, start func() raft.Future) error 
 		return f
 	})
 }
-
-// failedFuture is an operation that was not started.
-type failedFuture struct{ err error }
-
-func (f failedFuture) Error() error { return f.err }
 
 // Progress records when a leader was last seen idle or making progress.
 type Progress struct {

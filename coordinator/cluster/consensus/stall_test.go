@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -8,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
 )
 
@@ -28,7 +27,8 @@ func TestStallReason_NeedsACauseOrALongWait(t *testing.T) {
 		{name: "slow commit with one follower behind", facts: commitFacts{waited: late, voters: 3, behind: both[:1]}},
 		{name: "both followers behind", facts: commitFacts{waited: late, voters: 3, behind: both}, want: "c2, c3"},
 		{name: "half of four behind", facts: commitFacts{waited: late, voters: 4, behind: both}, want: "c2, c3"},
-		{name: "own disk", facts: commitFacts{waited: late, voters: 1, diskFault: syscall.EIO}, want: "own disk"},
+		{name: "own disk during the hand-over", facts: commitFacts{waited: late, voters: 3, diskFault: syscall.EIO}},
+		{name: "own disk", facts: commitFacts{waited: late + handOverTime, voters: 1, diskFault: syscall.EIO}, want: "own disk"},
 		{name: "unknown cause", facts: commitFacts{waited: timings.Stuck() + time.Second, voters: 1}, want: "no log entry"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -45,27 +45,16 @@ func TestStallReason_NeedsACauseOrALongWait(t *testing.T) {
 	}
 }
 
-func TestPropose_IsRefusedWhileFollowersStoreNothing(t *testing.T) {
+func TestStall_LastsWhileFollowersStoreNothing(t *testing.T) {
 	t.Parallel()
 	withGroup(t, func(t *testing.T, g *group) {
 		leader := g.nodes["c1"]
-		raiseLevel := func(to int) error {
-			env, err := state.Envelope(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: to}, "test", "")
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, err = leader.Propose(t.Context(), env)
-			return err
-		}
 		g.losesEntries.Store(true)
-		if err := raiseLevel(2); !errors.Is(err, ErrStalled) || !errors.Is(err, ErrUnknown) {
-			t.Fatalf("the pending proposal returned %v, want ErrStalled and ErrUnknown", err)
+		if err := leader.Barrier(leader.Committing()); !errors.Is(err, context.Canceled) {
+			t.Fatalf("Barrier() = %v, want a cancellation by the stall", err)
 		}
-		if err := raiseLevel(3); !errors.Is(err, ErrStalled) || errors.Is(err, ErrUnknown) {
-			t.Errorf("a new proposal returned %v, want only ErrStalled", err)
-		}
-		if err := leader.Barrier(t.Context()); !errors.Is(err, ErrStalled) {
-			t.Errorf("Barrier() = %v, want ErrStalled", err)
+		if err := leader.Stall(); !errors.Is(err, ErrStalled) {
+			t.Errorf("Stall() = %v, want ErrStalled", err)
 		}
 		if err := leader.VerifyLeader(t.Context()); err != nil {
 			t.Errorf("VerifyLeader() = %v, want reads to continue", err)
@@ -80,11 +69,8 @@ func TestPropose_IsRefusedWhileFollowersStoreNothing(t *testing.T) {
 
 		g.losesEntries.Store(false)
 		poll.Until(t, "the end of the stall", func() bool { return leader.Stall() == nil })
-		if got := leader.state.Read().Level(); got != 2 {
-			t.Errorf("level = %d, want 2 from the pending proposal alone", got)
-		}
-		if err := raiseLevel(3); err != nil {
-			t.Errorf("a proposal after the stall returned %v", err)
+		if err := leader.Barrier(leader.Committing()); err != nil {
+			t.Errorf("Barrier() = %v after the stall, want nil", err)
 		}
 	})
 }

@@ -38,8 +38,12 @@ func (x *index) submit(ctx context.Context, e wire.JournalEntry, what string) (a
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	r := <-s.done // cannot block forever: the commit returns when leadership is lost
-	return r.value, r.err
+	select {
+	case r := <-s.done:
+		return r.value, r.err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx) // the entry may still be committed
+	}
 }
 
 // commitQueued commits submitted entries until ctx ends. Entries that arrive during a commit are batched into the next

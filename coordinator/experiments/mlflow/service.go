@@ -9,6 +9,8 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
+	"slices"
 	"strings"
 
 	"cohort/coordinator/experiments/journal"
@@ -95,6 +97,7 @@ func (s *Service) Declare() service.Service {
 	}
 	for k := range routes {
 		routes[k].WriteError = writeError
+		routes[k].ReadsWithPOST = isSearch
 	}
 	return service.Service{Routes: routes, Lead: []func(context.Context){s.journal.Lead, s.purgeRegularly}}
 }
@@ -148,4 +151,9 @@ func writeError(w http.ResponseWriter, e *wire.Error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(map[string]string{"error_code": code, "message": e.Message}) // fails only if the client has disconnected
+}
+
+// isSearch reports whether a POST request is one of MLflow's searches, which are its only reads with that method.
+func isSearch(r *http.Request) bool {
+	return slices.Contains([]string{"search", "search-datasets", "get-latest-versions"}, path.Base(r.URL.Path))
 }

@@ -42,8 +42,9 @@ func Check(ctx context.Context, api *client.Client) (Report, error) {
 	}
 	nodes, leaderErr := askInTime(ctx, api.Nodes)
 	members, listErr := askInTime(ctx, api.Coordinators)
-	r := Report{Status: status, Workers: len(nodes), HasLeader: leaderErr == nil, Outage: cmp.Or(leaderErr, leaderFault(members))}
-	r.Findings = checkCoordinators(checkUpCoordinators(ctx, api, members))
+	checkups := checkUpCoordinators(ctx, api, members)
+	r := Report{Status: status, Workers: len(nodes), HasLeader: leaderErr == nil, Outage: cmp.Or(leaderErr, findStall(checkups))}
+	r.Findings = checkCoordinators(checkups)
 	if listErr != nil {
 		r.Findings = []Finding{{"coordinators", "warn", fmt.Sprintf("not checked, because they cannot be listed: %v", listErr)}}
 	}
@@ -60,11 +61,11 @@ func askInTime[T any](ctx context.Context, ask func(context.Context) (T, error))
 	return ask(ctx)
 }
 
-// leaderFault returns an error if the leader cannot commit.
-func leaderFault(all []wire.Coordinator) error {
-	for _, c := range all {
-		if c.Leader && c.Fault != "" {
-			return errors.New(c.Fault)
+// findStall returns an error if the leader cannot commit.
+func findStall(all []checkup) error {
+	for _, u := range all {
+		if u.Stall != "" {
+			return errors.New(u.Stall)
 		}
 	}
 	return nil

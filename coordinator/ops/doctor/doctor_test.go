@@ -51,7 +51,7 @@ func TestCheck_NamesOnlyTheBrokenCoordinators(t *testing.T) {
 		{
 			name: "stalled leader",
 			changes: map[string]any{
-				"/v1/coordinators":            []wire.Coordinator{{ID: "c1", Leader: true, Fault: "it cannot commit"}, {ID: "c2"}},
+				"/v1/coordinators/c1/checkup": wire.Checkup{Stream: true, Stall: "it cannot commit"},
 				"/v1/coordinators/c2/checkup": wire.Checkup{Stream: true, DiskFault: "a write has stalled"},
 			},
 			wantOutage: "it cannot commit", want: map[string]string{"disks": "on c2, a write has stalled"},

@@ -9,8 +9,6 @@ import (
 	"runtime"
 	"sync/atomic"
 	"time"
-
-	"cohort/dataplane/support/sleep"
 )
 
 // ErrOverloaded means that a request was rejected before any of its work was done.
@@ -48,7 +46,7 @@ type Controller struct {
 	shed       [classCount]atomic.Int64
 	abandoned  [classCount]atomic.Int64
 	lastShed   atomic.Int64 // Unix milliseconds
-	held       atomic.Int64 // rejections that holdRejection is delaying
+	held       atomic.Int64 // rejections that HoldRejection is delaying
 }
 
 // New returns a Controller for the CPUs that the process may use.
@@ -81,17 +79,13 @@ func (c *Controller) Admit(ctx context.Context, class Class, forwarded bool) (_ 
 	if forwarded {
 		l = c.forwarded[class]
 	}
-	arrived := time.Now()
-	switch err := l.acquire(ctx); {
-	case errors.Is(err, ErrOverloaded):
-		c.shed[class].Add(1)
-		c.lastShed.Store(time.Now().UnixMilli())
-		if !forwarded { // a forwarded request holds a slot of its follower
-			c.holdRejection(ctx, arrived)
+	if err := l.acquire(ctx); err != nil {
+		if errors.Is(err, ErrOverloaded) {
+			c.shed[class].Add(1)
+			c.lastShed.Store(time.Now().UnixMilli())
+		} else {
+			c.abandoned[class].Add(1)
 		}
-		return ctx, nil, err
-	case err != nil:
-		c.abandoned[class].Add(1)
 		return ctx, nil, err
 	}
 	c.inFlight[class].Add(1)
@@ -102,22 +96,6 @@ func (c *Controller) Admit(ctx context.Context, class Class, forwarded bool) (_ 
 		s.release()
 		c.inFlight[class].Add(-1)
 	}, nil
-}
-
-const (
-	// rejectionDelay is the minimum time from a request's arrival to its rejection.
-	rejectionDelay = time.Second
-	// maxHeld limits the delayed rejections. A client without a bounded pool opens a connection for each of them.
-	maxHeld = 4096
-)
-
-// holdRejection delays a rejection. The wait costs no CPU time, and limits each connection to one rejected request per
-// rejectionDelay. Prompt rejections would use the CPU time that the admitted requests and the lease renewals need.
-func (c *Controller) holdRejection(ctx context.Context, arrived time.Time) {
-	defer c.held.Add(-1)
-	if c.held.Add(1) <= maxHeld {
-		sleep.For(ctx, rejectionDelay-time.Since(arrived))
-	}
 }
 
 // Park releases the slot of the request that ctx belongs to, so that the next request can run. A handler calls it

@@ -22,6 +22,8 @@ type Route struct {
 	// WriteError writes errors in the format of another protocol, such as MLflow's. The router also uses it for failed
 	// access checks and for a lost leader. If it is nil, errors are written as a wire.Error.
 	WriteError func(w http.ResponseWriter, e *wire.Error)
+	// ReadsWithPOST recognizes the POST requests that commit nothing, on a route that also serves writes. It may be nil.
+	ReadsWithPOST func(r *http.Request) bool
 }
 
 // Anywhere declares a route that every coordinator serves from its own state, which may be stale.
@@ -46,6 +48,14 @@ func (r Route) With(t Traits) Route {
 
 // Has reports whether the route has any of the traits.
 func (r Route) Has(t Traits) bool { return r.Traits&t != 0 }
+
+// IsRead reports whether a request to the route commits nothing.
+func (r Route) IsRead(request *http.Request) bool {
+	if request.Method == http.MethodPost && r.ReadsWithPOST != nil {
+		return r.ReadsWithPOST(request)
+	}
+	return request.Method == http.MethodGet || request.Method == http.MethodHead || r.Has(ReadOnly)
+}
 
 // Callers is a set of the kinds of callers that may use a route.
 type Callers uint16
@@ -84,6 +94,7 @@ const (
 	Relayed                           // also served under /v1/coordinators/{id}, which relays to a specific coordinator
 	NeedsDisk                         // a coordinator with a failing disk forwards requests to another coordinator
 	MayBePrivate                      // like ReadsStudents, but only for requests whose handler calls service.NoteTarget
+	DuringStall                       // a POST route that is not refused while the leader cannot commit, because it may be the repair
 )
 
 // Parameter describes a query parameter.

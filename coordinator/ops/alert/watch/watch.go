@@ -63,7 +63,8 @@ func New(c Config) service.Service {
 		Routes: []route.Route{
 			route.OnLeader("GET /v1/alert-conditions", route.Readers, route.NoBody(c.listConditions),
 				"Check all alert conditions now, regardless of rules, delays and acknowledgements"),
-			route.OnLeader("POST /v1/alert-receivers/test", route.Operators, route.NoBody(c.testReceivers), "Send a test message to every alert receiver"),
+			route.OnLeader("POST /v1/alert-receivers/test", route.Operators, route.NoBody(c.testReceivers),
+				"Send a test message to every alert receiver").With(route.DuringStall),
 			route.OnLeader("GET /v1/alert-settings", route.Admin, route.NoBody(c.getSettings),
 				"Get the alert settings that override the coordinators' configuration files"),
 			route.OnLeader("PUT /v1/alert-settings", route.Admin, route.JSON(c.putSettings), "Set the alert settings (rules and receivers)"),
