@@ -9,3 +9,10 @@ type Witness struct {
 	Node string `json:"node"`
 	Addr string `json:"addr"` // see Member.Addr
 }
+
+// UnreachablePeer is a worker to which another worker cannot connect; see Node.UnreachablePeers.
+type UnreachablePeer struct {
+	Node    string `json:"node"`
+	Session string `json:"session"`            // the entry applies only while the peer has this session
+	Since   int64  `json:"since_ms,omitempty"` // when the cluster first stored the entry; ignored in a registration
+}

@@ -288,6 +288,9 @@ type Node struct {
 	// Group is a random ID that the workers of one process share, as in cohort dev. Such workers crash together. It is empty
 	// for a worker with its own process, and below feature level 24.
 	Group string `json:"group,omitempty"`
+	// UnreachablePeers lists the workers to which this worker could not connect for a round, and still cannot. It is empty below
+	// feature level 27.
+	UnreachablePeers []UnreachablePeer `json:"unreachable_peers,omitempty"`
 	Meta
 }
 

@@ -398,4 +398,6 @@ const (
 	MatchedAttempts = 27
 	// ChangedSettings makes an evaluation name the training settings that keep gates.accept_newer from applying.
 	ChangedSettings = 27
+	// UnreachablePeers records the workers that cannot connect to each other, so that no stage uses them together.
+	UnreachablePeers = 27
 )

@@ -26,6 +26,7 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	n.Reason = ""
 	n.CreateIndex = t.index
 	n.ModifyIndex = t.index
+	n.UnreachablePeers = t.datePeers(n.UnreachablePeers, old)
 	if old != nil {
 		n.CreateIndex = old.CreateIndex
 	}
