@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,6 +35,7 @@ type Node struct {
 	isCleanStart bool            // see wire.Node.CleanStart
 	execDir      string          // directory for exec stages
 	hub          *collective.Hub // accepts connections from the other workers in a training round
+	peers        *peerWatch
 	reports      *reports
 	renewNow     chan struct{} // signals that leases should be renewed immediately
 	registering  chan struct{} // semaphore held during a registration, so that the coordinator gets the newest health last
@@ -60,7 +62,8 @@ type Node struct {
 	lastIteration time.Time // start of the last registration or renewal attempt; zero before the first
 	gpus          gpuHealth
 	health        ownHealth
-	ownStream     *stream.Conn // stream connection that this node dialled and must close
+	reportedPeers []wire.UnreachablePeer // from the last registration
+	ownStream     *stream.Conn           // stream connection that this node dialled and must close
 	fetcher       *fetch.Fetcher
 	fetcherStream *stream.Conn // the connection that fetcher uses
 }
@@ -92,7 +95,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		reports: newReports(c.API), renewNow: make(chan struct{}, 1), ready: make(chan struct{}),
 		cancel: cancel, leaseTerm: defaultLease, tasks: map[string]*runningTask{}, machine: machine.NewMeter(time.Second),
 		eraser: openCacheEraser(c.cacheDir()), process: newSession(), registering: make(chan struct{}, 1),
-		gpuMeter: device.NewGPUMeter(len(c.GPUs), c.ReadGPU, log),
+		gpuMeter: device.NewGPUMeter(len(c.GPUs), c.ReadGPU, log), peers: newPeerWatch(),
 	}
 	if c.CheckArithmetic == nil {
 		n.cfg.CheckArithmetic = func(context.Context) error { return device.CheckCPU(path) }
@@ -107,6 +110,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		n.wg.Go(func() { c.Keys.Run(ctx) })
 	}
 	n.wg.Go(func() { n.reports.run(ctx) })
+	n.wg.Go(func() { n.pingWatchedPeers(ctx) })
 	n.wg.Go(func() { n.gpuMeter.Run(ctx) })
 	n.wg.Go(func() {
 		n.encryptOldCache(ctx)
@@ -208,7 +212,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 		ID: n.cfg.ID, Session: session, Role: wire.RoleWorker, Addr: n.cfg.Addr,
 		Resources: resources, GPUs: gpus, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
 		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process, Fault: n.fault(),
-		CleanStart: n.isCleanStart, Group: n.cfg.Group,
+		CleanStart: n.isCleanStart, Group: n.cfg.Group, UnreachablePeers: n.peers.unreachable(),
 	}
 	var b backoff
 	for lastError := ""; ; {
@@ -222,6 +226,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 			n.session = session
 			n.gpus.reported = gpuFaults
 			n.health.reported = node.Fault
+			n.reportedPeers = node.UnreachablePeers
 			n.mu.Unlock()
 			n.log.Info("registered", "version", n.cfg.Version, "session", session, "cores", node.Resources.Cores, "kernels", node.Kernels,
 				"gpus", len(node.GPUs))
@@ -237,13 +242,15 @@ func (n *Node) register(ctx context.Context, session string) bool {
 	}
 }
 
-// mustRegisterAgain reports whether the health of the node or its GPUs has changed, or the cluster's feature level has
+// mustRegisterAgain reports whether the health of the node, its GPUs or its links has changed, or the cluster's feature level has
 // risen, since the last registration. After an upgrade to a higher level, the coordinator may accept registration fields
 // that it ignored before.
 func (n *Node) mustRegisterAgain(level int) bool {
+	peers := n.peers.unreachable()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return level > n.featureLevel || n.gpus.suspended != n.gpus.reported || n.health.fault != n.health.reported
+	hasHealthChanged := n.gpus.suspended != n.gpus.reported || n.health.fault != n.health.reported
+	return level > n.featureLevel || hasHealthChanged || !slices.Equal(peers, n.reportedPeers)
 }
 
 // applyRegistration stores the coordinator's reply to a registration.

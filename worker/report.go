@@ -31,6 +31,7 @@ type reports struct {
 // report holds a task's progress and log lines that have not been sent to the coordinator yet.
 type report struct {
 	progress wire.Progress // latest progress, without its log lines
+	links    wire.Links    // latest check of the task's links; nil if there is none
 	lines    []string      // log lines for the next report
 	dropped  int           // number of lines left out because there were too many
 	changed  bool          // there is something to send
@@ -70,6 +71,13 @@ func (r *reports) setProgress(token wire.TokenOf, p wire.Progress) {
 	p.Task = token.Task
 	p.Token = token.Token
 	e.progress = p
+}
+
+// setLinks stores a task's latest check of its links.
+func (r *reports) setLinks(token wire.TokenOf, links wire.Links) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.entryFor(token).links = links
 }
 
 // addLine adds a log line to a task's report.
@@ -166,6 +174,7 @@ func (r *reports) take(token wire.TokenOf) (p wire.Progress, dropped int, ok boo
 	dropped = e.dropped
 	p.Task = token.Task
 	p.Token = token.Token
+	p.Links = e.links
 	p.Lines = e.lines
 	e.lines = nil
 	e.dropped = 0

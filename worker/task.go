@@ -18,6 +18,7 @@ import (
 	"cohort/dataplane/support/panics"
 	"cohort/worker/evaluate"
 	"cohort/worker/extract"
+	"cohort/worker/rounds"
 	"cohort/worker/score"
 	"cohort/worker/stage"
 	"cohort/worker/task"
@@ -80,7 +81,7 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) (unreported *
 		result.DiscardState = train.DiscardsState(err)
 		result.Suspect = result.Cause == wire.CauseTask && mayHaveCaused(work, t, err)
 		result.Error = strings.ReplaceAll(err.Error(), "\n", "; ")
-		if _, recalled := errors.AsType[*train.RecalledError](err); result.Cause == wire.CauseDrain && !recalled {
+		if _, recalled := errors.AsType[*rounds.RecalledError](err); result.Cause == wire.CauseDrain && !recalled {
 			result.Error = errDrained.Error()
 		}
 		if timeout, ok := errors.AsType[*stageTimeoutError](context.Cause(work)); ok {
@@ -146,12 +147,13 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 		Version:  n.cfg.Version, Kernels: n.kernels, Dir: n.execDir, TempDir: n.cfg.DataDir, Exec: n.cfg.Exec, GPU: n.gpuOpener(ctx, t),
 		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels, Share: share, Memory: n.memory,
 		Blobs: n.cfg.Blobs, Shards: shards, Stream: n.streamConn, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents,
-		Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings, Updates: t.updates,
+		Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings, Updates: t.updates, WatchPeer: n.watchPeer,
 		Registry: &registry{n, t}, RequestRound: requests.set,
-		Commit:     func(ctx context.Context, plan string) (string, bool, error) { return n.commitPlan(ctx, t, plan) },
-		Checkpoint: func(ctx context.Context, c wire.Checkpoint) error { return n.putCheckpoint(ctx, t, c) },
-		Epochs:     func(ctx context.Context, epochs []wire.EpochMetrics) error { return n.putEpochs(ctx, t, epochs) },
-		Ready:      func(ctx context.Context, addr string) error { return n.reportReady(ctx, t, addr) },
+		ReportLinks: func(links wire.Links) { n.reports.setLinks(t.token(), links) },
+		Commit:      func(ctx context.Context, plan string) (string, bool, error) { return n.commitPlan(ctx, t, plan) },
+		Checkpoint:  func(ctx context.Context, c wire.Checkpoint) error { return n.putCheckpoint(ctx, t, c) },
+		Epochs:      func(ctx context.Context, epochs []wire.EpochMetrics) error { return n.putEpochs(ctx, t, epochs) },
+		Ready:       func(ctx context.Context, addr string) error { return n.reportReady(ctx, t, addr) },
 	}, t.a)
 }
 

@@ -44,6 +44,7 @@ const (
 	kindAbort  kind = 5 // the round has failed; offset is the rank of the lost member
 	kindSparse kind = 6 // data with all-zero rows omitted (see sparse.go); offset is relative to the span
 	kindProbe  kind = 7 // replaces the hello on a connection that only checks the link (see probe.go)
+	kindPing   kind = 8 // like kindProbe, but without data
 )
 
 type phase uint8
@@ -120,7 +121,7 @@ func parseHeader(b []byte) (header, error) {
 
 // check returns an error that wraps ErrFrame if the fields contradict each other.
 func (h *header) check() error {
-	if h.kind < kindHello || h.kind > kindProbe {
+	if h.kind < kindHello || h.kind > kindPing {
 		return fmt.Errorf("%w: unknown frame kind %d", ErrFrame, h.kind)
 	}
 	if !h.hasValues() {

@@ -126,13 +126,16 @@ func (h *Hub) isClosed() bool {
 }
 
 // serveConn reads a connection's hello, and holds the connection until its round takes it or
-// maxWait has passed. It responds to a probe itself.
+// maxWait has passed. It responds to a probe or a ping itself.
 func (h *Hub) serveConn(conn net.Conn) {
 	_ = conn.SetReadDeadline(time.Now().Add(helloWait)) // if this fails, the read fails too
 	hello, err := readFrame(conn, make([]byte, frameLen))
 	_ = conn.SetReadDeadline(time.Time{})
 	if err == nil && hello.kind == kindProbe {
 		serveProbe(conn)
+	}
+	if err == nil && hello.kind == kindPing {
+		servePing(conn)
 	}
 	if err != nil || hello.kind != kindHello {
 		h.closePending(conn)

@@ -2,6 +2,7 @@ package collective
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -22,22 +23,50 @@ const (
 func Probe(ctx context.Context, dial Dial, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, ProbeTime)
 	defer cancel()
+	request := make([]byte, headerLen+probeLen)
+	sealFrame(request, &header{kind: kindProbe})
+	if err := roundTrip(ctx, dial, addr, request, probeLen); err != nil {
+		return fmt.Errorf("probe %s: %w", addr, err)
+	}
+	return nil
+}
+
+// Ping returns an error unless the hub at addr responds to a new connection within ProbeTime. Unlike Probe, it passes on
+// a slow link and on an overloaded worker.
+func Ping(ctx context.Context, dial Dial, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, ProbeTime)
+	defer cancel()
+	request := sealFrame(make([]byte, headerLen), &header{kind: kindPing})
+	err := roundTrip(ctx, dial, addr, request, 1)
+	if errors.Is(err, io.EOF) { // a hub of a release without pings closes the connection
+		return Probe(ctx, dial, addr)
+	}
+	if err != nil {
+		return fmt.Errorf("ping %s: %w", addr, err)
+	}
+	return nil
+}
+
+// roundTrip sends a request on a new connection, and reads a response of the given length into the request's buffer.
+func roundTrip(ctx context.Context, dial Dial, addr string, request []byte, responseLen int) error {
 	conn, err := dial(ctx, addr)
 	if err != nil {
-		return fmt.Errorf("probe %s: %w", addr, err)
+		return err
 	}
 	defer closeConn(conn)
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	b := make([]byte, headerLen+probeLen)
-	sealFrame(b, &header{kind: kindProbe})
-	if _, err := conn.Write(b); err != nil {
-		return fmt.Errorf("probe %s: %w", addr, err)
+	if _, err := conn.Write(request); err != nil {
+		return err
 	}
-	if _, err := io.ReadFull(conn, b[:probeLen]); err != nil {
-		return fmt.Errorf("probe %s: %w", addr, err)
-	}
-	return nil
+	_, err = io.ReadFull(conn, request[:responseLen])
+	return err
+}
+
+// servePing responds to a ping with one byte. It ignores errors, because the other end reports them.
+func servePing(conn net.Conn) {
+	_ = conn.SetDeadline(time.Now().Add(ProbeTime))
+	_, _ = conn.Write([]byte{0})
 }
 
 // serveProbe responds to a probe whose header has been read. It ignores errors, because the other end reports them.

@@ -88,6 +88,11 @@ type Env struct {
 	Dial    collective.Dial
 	Timings collective.Timings
 	Updates *Updates // delivers later versions of the assignment; nil if it never changes
+	// ReportLinks adds a check of the task's links to its progress reports, until the next call. It never blocks, and may be nil.
+	ReportLinks func(wire.Links)
+	// WatchPeer makes the worker ping another worker until that worker responds, and report it if it stays unreachable. It never
+	// blocks, and may be nil.
+	WatchPeer func(node string)
 
 	// Calls to the coordinator.
 	Registry Registry

@@ -1,7 +1,6 @@
 package task
 
 import (
-	"context"
 	"sync"
 
 	"cohort/coordinator/wire"
@@ -52,19 +51,4 @@ func (u *Updates) Latest() (r wire.Round, recalled string, changed <-chan struct
 func (u *Updates) HasRoundAfter(than uint64) bool {
 	r, _, _ := u.Latest()
 	return r.Number > than
-}
-
-// AwaitRoundAfter waits for a round whose number is greater than the given number. It returns false if ctx ends first.
-func (u *Updates) AwaitRoundAfter(ctx context.Context, than uint64) bool {
-	for {
-		r, _, changed := u.Latest()
-		if r.Number > than {
-			return true
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return false
-		}
-	}
 }

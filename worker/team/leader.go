@@ -65,7 +65,7 @@ func (m *member) takePart(ctx context.Context, t *Team) (none wire.TaskResult, e
 		return none, m.help(ctx, t, rank)
 	}
 	if m.leader == nil {
-		m.leader = startLeader(ctx, t.round, m.work)
+		m.leader = startLeader(ctx, t.round.Load(), m.work)
 	}
 	return none, m.lead(ctx, t)
 }

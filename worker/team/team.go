@@ -19,7 +19,7 @@ import (
 // the members compute only the parts that none of them has.
 type Team struct {
 	group      *collective.Group
-	round      uint64
+	round      atomic.Uint64
 	rank, size int
 	maxSize    int           // the stage's number of tasks
 	results    [][][]byte    // by plan and part; nil if this member lacks the result
@@ -32,9 +32,18 @@ func (t *Team) MaxSize() int { return t.maxSize }
 // beginRound makes the team continue with other members.
 func (t *Team) beginRound(group *collective.Group, round uint64, rank int) {
 	t.group = group
-	t.round = round
+	t.plans.Store(0)
+	t.round.Store(round)
 	t.rank = rank
 	t.size = group.Size()
+}
+
+// plansIn returns the number of plans that the team has completed in a round. It is safe for concurrent use.
+func (t *Team) plansIn(round uint64) int {
+	if t.round.Load() != round {
+		return 0
+	}
+	return int(t.plans.Load())
 }
 
 // Run sets the results of all parts of a plan, and finishes it. This member computes up to the given number of parts at once.

@@ -13,9 +13,9 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/worker/rounds"
 	"cohort/worker/task"
 	"cohort/worker/team/teamtest"
-	"cohort/worker/train"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -88,7 +88,7 @@ func TestAlone_StopsWhenRecalled(t *testing.T) {
 		<-ctx.Done()
 		return wire.TaskResult{}, ctx.Err()
 	})
-	if recalled, ok := errors.AsType[*train.RecalledError](err); !ok || recalled.Reason != "preempted" {
-		t.Errorf("got %v, want a *train.RecalledError with the reason", err)
+	if recalled, ok := errors.AsType[*rounds.RecalledError](err); !ok || recalled.Reason != "preempted" {
+		t.Errorf("got %v, want a *rounds.RecalledError with the reason", err)
 	}
 }

@@ -34,7 +34,7 @@ func positionOf(st *dkt.State) int64 {
 // because some members may have had to fall back to an older checkpoint.
 //
 // Up-to-date members start a training step right after the last exchange. A member that takes part in an exchange must
-// therefore stay for that step, even if a newer round is waiting; see member.mustStay.
+// therefore stay for that step, even if a newer round is waiting; see rounds.Member.MustStay.
 func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
 	checkpointPosition := statePosition(0, 0) // the initial state is always available
 	if len(r.Checkpoints) > 0 {
@@ -47,7 +47,7 @@ func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member d
 
 	if slices.Max(positions) < checkpointPosition {
 		// No step follows the first exchange, so the member may leave while it loads the checkpoint.
-		m.mustStay.Store(false)
+		m.rounds.MustStay.Store(false)
 		if err := m.restoreCheckpoint(ctx, r); err != nil {
 			return err
 		}
@@ -59,12 +59,12 @@ func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member d
 	return m.shareNewestState(ctx, g, member, r, positions)
 }
 
-// exchangePositions returns the position of each member's state, by rank. It sets m.mustStay, because the other members
+// exchangePositions returns the position of each member's state, by rank. It sets MustStay, because the other members
 // may start a step right after the exchange.
 func (m *member) exchangePositions(ctx context.Context, g *collective.Group, member dkt.Member) ([]int64, error) {
 	positions := make([]int64, member.Size)
 	positions[member.Rank] = positionOf(m.st)
-	m.mustStay.Store(true)
+	m.rounds.MustStay.Store(true)
 	if err := g.Reduce(ctx, noEpoch, labelState, positions); err != nil {
 		return nil, err
 	}

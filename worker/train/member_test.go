@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dkt"
 	"cohort/dkt/sequence"
+	"cohort/worker/rounds"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
 )
@@ -165,7 +166,7 @@ func TestMember_LastRecalledMemberSavesState(t *testing.T) {
 		_, err := l.train(ctx, 0, s)
 		ended <- err
 	}()
-	var recalled *RecalledError
+	var recalled *rounds.RecalledError
 	if err := <-ended; !errors.As(err, &recalled) || recalled.Reason != "somebody else needs it" || CauseOf(err) != wire.CauseDrain {
 		t.Fatalf("it ended with %v", err)
 	}
@@ -218,30 +219,5 @@ func TestMember_FinishesStartedStepBeforeSwitchingRounds(t *testing.T) {
 	}
 	if l.countLogs("round is broken") > 0 || l.countLogs("steps_twice=1") > 0 {
 		t.Errorf("a step was lost:\n%s", l.logs.String())
-	}
-}
-
-// The first step of a round is audited, and can take much longer than joinWait. A newcomer that gave up during that step
-// would break the next round, whose first step is audited again.
-func TestMember_NewcomerWaitsForAStepOfUnknownLength(t *testing.T) {
-	t.Parallel()
-	const full = 30 * time.Second
-	for name, c := range map[string]struct {
-		joinedCount int
-		round       wire.Round
-		want        time.Duration
-	}{
-		"the first round":                {0, wire.Round{Count: 1, Orderly: true}, joinWait},
-		"a newcomer":                     {0, wire.Round{Count: 2, Orderly: true}, full},
-		"a member that was left out":     {1, wire.Round{Count: 3, Orderly: true}, full},
-		"a member of the previous round": {2, wire.Round{Count: 3, Orderly: true}, joinWait},
-		"a newcomer after a break":       {0, wire.Round{Count: 2}, joinWait},
-	} {
-		m := &member{joinedCount: c.joinedCount, monitor: &monitor{}}
-		m.env.Timings.Join = full
-		got := m.joinTimeout(c.round)
-		if got != c.want {
-			t.Errorf("%s waits for %s, want %s", name, got, c.want)
-		}
 	}
 }

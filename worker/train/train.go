@@ -16,6 +16,7 @@ import (
 	"cohort/kernels"
 	"cohort/worker/collective"
 	"cohort/worker/model"
+	"cohort/worker/rounds"
 	"cohort/worker/task"
 )
 
@@ -58,7 +59,7 @@ func CauseOf(err error) wire.Cause {
 	if _, ok := errors.AsType[*collective.PeerLostError](err); ok {
 		return wire.CausePeer
 	}
-	if _, ok := errors.AsType[*RecalledError](err); ok {
+	if _, ok := errors.AsType[*rounds.RecalledError](err); ok {
 		return wire.CauseDrain
 	}
 	if _, ok := errors.AsType[*dataplane.InputError](err); ok {

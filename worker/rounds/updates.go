@@ -1,16 +1,17 @@
-package train
+package rounds
 
 import (
 	"context"
 	"errors"
 
+	"cohort/coordinator/wire"
 	"cohort/worker/task"
 )
 
-// errReplaced ends a member's participation in a round that a newer round has replaced.
-var errReplaced = errors.New("a newer training round has replaced this round")
+// ErrReplaced ends a member's participation in a round that a newer round has replaced.
+var ErrReplaced = errors.New("a newer round has replaced this round")
 
-// cancelWhenReplaced waits for a round that is newer than the given number, and then calls cancel with errReplaced. If
+// cancelWhenReplaced waits for a round that is newer than the given number, and then calls cancel with ErrReplaced. If
 // the newer round allows a graceful switch (Orderly), it does not cancel as long as mustStay reports that peers depend on
 // this member. It returns after cancelling, or when ctx ends.
 func cancelWhenReplaced(
@@ -21,7 +22,7 @@ func cancelWhenReplaced(
 		if r.Number > number {
 			finishesStep := r.Orderly && mustStay()
 			if !finishesStep {
-				cancel(errReplaced)
+				cancel(ErrReplaced)
 				return
 			}
 		}
@@ -33,7 +34,10 @@ func cancelWhenReplaced(
 	}
 }
 
-// RecalledError reports that a task left training because it was recalled, and gives the reason.
-type RecalledError struct{ Reason string }
+// RecalledError reports that a task has left its stage because it was recalled.
+type RecalledError struct {
+	Reason string
+	Next   wire.Round // the round that continues without the task, if the task took part in rounds
+}
 
 func (e *RecalledError) Error() string { return e.Reason }

@@ -1,4 +1,4 @@
-package train
+package rounds
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
 	"cohort/worker/collective"
+	"cohort/worker/task"
 )
 
 // Timing of the link checks.
@@ -20,25 +21,32 @@ const (
 	linkResultLifetime = 10 * time.Second // how long the result of a check is reported
 )
 
-// linkChecker checks a member's links to other workers while the member mostly waits, and adds the results to the
-// task's progress. The leader compares the members' results (placement.JudgeLinks). A step cannot show which link is
+// linkChecker checks a member's links to other workers while the member mostly waits, and reports the results.
+// The leader compares the members' results (placement.JudgeLinks). A step cannot show which link is
 // at fault, because every member waits for the slowest link. The methods are safe for concurrent use.
 type linkChecker struct {
-	probe    func(ctx context.Context, addr string) error
-	report   func(wire.Progress)
-	computed atomic.Int64  // nanoseconds spent computing gradients in the current linkInterval
-	urgent   chan struct{} // requests a check without delay
+	probe       func(ctx context.Context, addr string) error
+	report      func(wire.Links)
+	watch       func(node string)
+	computed    atomic.Int64  // nanoseconds spent computing in the current linkInterval
+	skipsChecks atomic.Bool   // true while only checkSoon starts a check
+	urgent      chan struct{} // requests a check without delay
 
 	mu      sync.Mutex        // guards the fields below
 	targets map[string]string // addresses to probe, by node ID; replaced as a whole
-	latest  wire.Progress
-	links   wire.Links // nil if there is no recent check
-	checked time.Time
+	checked time.Time         // time of the reported check; zero if there is none
 }
 
-func newLinkChecker(dial collective.Dial, report func(wire.Progress)) *linkChecker {
-	probe := func(ctx context.Context, addr string) error { return collective.Probe(ctx, dial, addr) }
-	return &linkChecker{probe: probe, report: report, urgent: make(chan struct{}, 1)}
+func newLinkChecker(env task.Env) *linkChecker {
+	c := &linkChecker{report: env.ReportLinks, watch: env.WatchPeer, urgent: make(chan struct{}, 1)}
+	c.probe = func(ctx context.Context, addr string) error { return collective.Probe(ctx, env.Dial, addr) }
+	if c.report == nil {
+		c.report = func(wire.Links) {}
+	}
+	if c.watch == nil {
+		c.watch = func(string) {}
+	}
+	return c
 }
 
 // start runs the checks in the background. The caller must call stop.
@@ -65,7 +73,7 @@ func (c *linkChecker) run(ctx context.Context) {
 		case <-time.After(linkInterval):
 			computed := time.Duration(c.computed.Load())
 			mostlyWaited := 2*computed < linkInterval
-			if mostlyWaited {
+			if mostlyWaited && !c.skipsChecks.Load() {
 				c.check(ctx)
 			}
 		}
@@ -88,6 +96,16 @@ func (c *linkChecker) beginRound(r wire.Round, rank int) {
 	c.targets = linkTargets(r, r.Members[rank].Node)
 }
 
+// watchPeers makes the worker check whether it can connect to each member and witness of a round.
+func (c *linkChecker) watchPeers(r wire.Round) {
+	for _, m := range r.Members {
+		c.watch(m.Node)
+	}
+	for _, w := range r.Witnesses {
+		c.watch(w.Node)
+	}
+}
+
 // checkBeforeJoining probes two members of the round r, which the task on the given node is about to join. If both
 // probes time out, it runs a whole check, so that the leader can suspend this worker before it holds up the round. A
 // probe that fails quickly is ignored, because workers of the previous release reject probes.
@@ -107,6 +125,7 @@ func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node
 			return
 		}
 	}
+	c.watchPeers(r)
 	c.checkTargets(ctx, targets)
 	sleep.For(ctx, linkInterval) // a request for a round would otherwise overtake the report
 }
@@ -155,14 +174,14 @@ func (c *linkChecker) checkTargets(ctx context.Context, targets map[string]strin
 		return
 	}
 
+	links := wire.Links{}
+	for k, node := range nodes {
+		links[node] = works[k]
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.links = wire.Links{}
-	for k, node := range nodes {
-		c.links[node] = works[k]
-	}
 	c.checked = time.Now()
-	c.reportLocked()
+	c.report(links)
 }
 
 // linkWorks reports whether any of linkTries probes succeeds. A failed probe always takes its full time, so that a brief
@@ -184,23 +203,8 @@ func (c *linkChecker) linkWorks(ctx context.Context, addr string) bool {
 func (c *linkChecker) withdrawOldResult() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.links != nil && time.Since(c.checked) > linkResultLifetime {
-		c.links = nil
-		c.reportLocked()
+	if !c.checked.IsZero() && time.Since(c.checked) > linkResultLifetime {
+		c.checked = time.Time{}
+		c.report(nil)
 	}
-}
-
-// progress reports a task's progress together with the result of the latest check.
-func (c *linkChecker) progress(p wire.Progress) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.latest = p
-	c.reportLocked()
-}
-
-// reportLocked reports the latest progress and links. The caller holds mu.
-func (c *linkChecker) reportLocked() {
-	c.latest.Links = c.links
-	c.report(c.latest)
-	c.latest.Lines = nil // log lines must be sent only once
 }

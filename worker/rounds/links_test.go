@@ -1,4 +1,4 @@
-package train
+package rounds
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/worker/collective"
+	"cohort/worker/task"
 )
 
 func roundOn(nodes ...string) (r wire.Round) {
@@ -40,8 +41,9 @@ func TestLinkTargets_AreNeighboursAndWitnesses(t *testing.T) {
 
 func TestLinkChecker_ReportsLinksWhileTheMemberWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var reported atomic.Pointer[wire.Progress]
-		c := newLinkChecker(nil, func(p wire.Progress) { reported.Store(&p) })
+		var reported atomic.Pointer[wire.Links]
+		reported.Store(new(wire.Links))
+		c := newLinkChecker(task.Env{ReportLinks: func(links wire.Links) { reported.Store(&links) }})
 		var probesOfC atomic.Int64
 		c.probe = func(_ context.Context, addr string) error {
 			if addr == "c:1" && probesOfC.Add(1)%linkTries == 0 {
@@ -50,7 +52,6 @@ func TestLinkChecker_ReportsLinksWhileTheMemberWaits(t *testing.T) {
 			return errors.New("cut")
 		}
 		c.beginRound(roundOn("a", "b", "c"), 0)
-		c.progress(wire.Progress{Message: "training"})
 		stop := c.start(t.Context())
 		defer stop()
 		pass := func(computing time.Duration, want wire.Links) {
@@ -59,7 +60,7 @@ func TestLinkChecker_ReportsLinksWhileTheMemberWaits(t *testing.T) {
 				c.computed.Add(computing.Nanoseconds())
 				<-time.After(time.Second)
 			}
-			if d := cmp.Diff(&wire.Progress{Message: "training", Links: want}, reported.Load()); d != "" {
+			if d := cmp.Diff(want, *reported.Load()); d != "" {
 				t.Errorf("computing for %v of each second: %s", computing, d)
 			}
 		}
@@ -74,10 +75,13 @@ func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T)
 		synctest.Test(t, func(t *testing.T) {
 			var got wire.Links
 			var reported time.Time
-			c := newLinkChecker(nil, func(p wire.Progress) {
-				got = p.Links
+			c := newLinkChecker(task.Env{})
+			c.report = func(links wire.Links) {
+				got = links
 				reported = time.Now()
-			})
+			}
+			watched := map[string]bool{}
+			c.watch = func(node string) { watched[node] = true }
 			c.probe = func(context.Context, string) error {
 				<-time.After(failsAfter)
 				return errors.New("no response")
@@ -85,6 +89,11 @@ func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T)
 			c.checkBeforeJoining(t.Context(), roundOn("b", "c"), "a")
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("probes that fail after %v: %s", failsAfter, d)
+			}
+			for node := range want {
+				if !watched[node] {
+					t.Errorf("the worker watches %v, want also %s", watched, node)
+				}
 			}
 			if time.Since(reported) == 0 {
 				t.Error("the task joins before the leader can have received the report")
@@ -95,7 +104,8 @@ func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T)
 
 func TestLinkChecker_JoinsDespiteOneUnreachableMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newLinkChecker(nil, func(p wire.Progress) { t.Errorf("got a check with the result %v, want none", p.Links) })
+		c := newLinkChecker(task.Env{})
+		c.report = func(links wire.Links) { t.Errorf("got a check with the result %v, want none", links) }
 		c.probe = func(_ context.Context, addr string) error {
 			if addr == "c:1" {
 				return nil
