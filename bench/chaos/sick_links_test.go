@@ -94,7 +94,9 @@ func trainWithSickLinks(t *testing.T, random *rand.Rand, fault proxy.Condition) 
 	if slices.ContainsFunc(suspended, func(id string) bool { return id != sick }) {
 		t.Errorf("got suspended workers %v, want at most %s", suspended, sick)
 	}
-	if wasMember && members < workers && len(suspended) == 0 { // with three members, the job may end before the checks do
+	// With three members, the job may end before the checks do. A worker that is cut off may be recalled before it is suspended.
+	mustBeSuspended := wasMember && members < workers && fault.Rate > 0
+	if mustBeSuspended && len(suspended) == 0 {
 		t.Errorf("%s was not suspended", sick)
 	}
 }

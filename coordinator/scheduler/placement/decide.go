@@ -40,6 +40,7 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 
 	jobs := v.OpenJobs()
 	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.Priority, a.Priority) })
+	p.recallUnreachable(jobs)
 	p.largestWaiting = p.findLargestWaiting(jobs)
 	for len(jobs) > 0 && !p.isPreempting {
 		n := countTopPriority(jobs)
@@ -93,6 +94,7 @@ type planner struct {
 	v            *state.View
 	now, next    int64
 	nodes        []*wire.Node
+	broken       brokenLinks
 	free         map[string]wire.Resources // by node, after the assignments so far
 	replicas     map[string]map[string]int // running replicas per node, keyed by JOB/STAGE and then by node
 	load         map[string]int            // see servingLoad; nil until its first use
@@ -125,7 +127,9 @@ func newPlanner(v *state.View, now int64) *planner {
 		tenants:           map[string][]tenant{},
 		reservedProcesses: map[string]string{},
 	}
-	for _, n := range v.Nodes(nil) {
+	nodes := v.Nodes(nil)
+	p.broken = findBrokenLinks(nodes)
+	for _, n := range nodes {
 		running := v.TasksOf(nil, n.ID)
 		for _, k := range running {
 			if s, ok := v.Stage(nil, k.Job, k.Stage); ok {

@@ -62,15 +62,27 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	p.growing = append(p.growing, g)
 }
 
-// memberOffer returns the best offer for a task that an elastic stage needs for its minimum. It prefers a separate
+// memberOffer returns the best offer for a task that an elastic stage needs for its minimum. It prefers the nodes that can share a
+// round with the occupied nodes. It takes another node as a last resort, so that no stage waits because of a reported link.
+func (p *planner) memberOffer(s *wire.Stage, occupied places, failed failures) (offer, bool) {
+	nodes := p.allowedNodes(s)
+	linked := p.broken.linkedTo(occupied, nodes)
+	o, ok := p.memberOfferAmong(linked, s, occupied, failed)
+	if ok || len(linked) == len(nodes) {
+		return o, ok
+	}
+	return p.memberOfferAmong(nodes, s, occupied, failed)
+}
+
+// memberOfferAmong is like memberOffer, but considers only the given nodes. It prefers a separate
 // place, which is a node or GPU that the stage does not use yet. The task shares a place in two cases: no separate
 // place has room, or the separate place has at least two failures and a shared place has fewer.
-func (p *planner) memberOffer(s *wire.Stage, occupied places, failed failures) (offer, bool) {
-	separate, ok := p.bestRetryOffer(s, occupied, failed)
+func (p *planner) memberOfferAmong(nodes []*wire.Node, s *wire.Stage, occupied places, failed failures) (offer, bool) {
+	separate, ok := p.bestOfferAmong(nodes, s, occupied, failed)
 	if ok && separate.failures <= 1 {
 		return separate, true
 	}
-	shared, canShare := p.bestRetryOffer(s, nil, failed)
+	shared, canShare := p.bestOfferAmong(nodes, s, nil, failed)
 	if !ok || shared.failures < separate.failures {
 		return shared, canShare
 	}
@@ -78,7 +90,8 @@ func (p *planner) memberOffer(s *wire.Stage, occupied places, failed failures) (
 }
 
 // growElastic gives each elastic stage, in job order, a task on every node and GPU that it does not use yet, up to the
-// stage's limit. It then grants the spare cores of the nodes to the newly assigned tasks.
+// stage's limit. It skips the nodes that cannot share a round with the stage's nodes. It then grants the spare cores of the nodes
+// to the newly assigned tasks.
 func (p *planner) growElastic() {
 	for _, g := range p.growing {
 		occupied := p.occupied[stageID(g.s)]
@@ -87,7 +100,8 @@ func (p *planner) growElastic() {
 			indices = append(indices, g.first+k)
 		}
 		for assigned, k := range g.pending {
-			o, ok := p.bestRetryOffer(g.s, occupied, g.failed)
+			linked := p.broken.linkedTo(occupied, p.allowedNodes(g.s))
+			o, ok := p.bestOfferAmong(linked, g.s, occupied, g.failed)
 			if ok && o.failures > 0 && g.s.Kind == stagekind.Extract {
 				break // the members share their retries, so one faulty worker would fail the stage
 			}

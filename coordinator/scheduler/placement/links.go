@@ -65,7 +65,7 @@ func JudgeLinks(v *state.View, checks map[wire.TokenOf]wire.Links, memory Rounds
 // linkMap shows who can reach whom among the workers of one stage.
 type linkMap struct {
 	from    map[string]wire.Links // the latest check, by the node that made it
-	members []*wire.Task          // the members of the newest round that still run
+	members []*wire.Task          // the members of the newest round that still run, and are not recalled
 }
 
 // mapLinks collects the link checks of the running tasks of a round's stage.
@@ -75,7 +75,7 @@ func mapLinks(v *state.View, r *wire.Round, checks map[wire.TokenOf]wire.Links) 
 		if links, ok := checks[tokenOf(k)]; ok {
 			m.from[k.Node] = links
 		}
-		if rank := r.Rank(k.ID); rank >= 0 && r.Members[rank].Token == k.Token {
+		if isMemberOf(r, k) && k.Recalled == "" {
 			m.members = append(m.members, k)
 		}
 	}

@@ -3,6 +3,7 @@ package placement
 import (
 	"math"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -94,7 +95,12 @@ func (p *planner) bestOffer(s *wire.Stage, taken places) (best offer, found bool
 
 // bestRetryOffer is like bestOffer for a task that may have failed before.
 func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (best offer, found bool) {
-	for _, n := range p.allowedNodes(s) {
+	return p.bestOfferAmong(p.allowedNodes(s), s, taken, failed)
+}
+
+// bestOfferAmong is like bestRetryOffer, but considers only the given nodes.
+func (p *planner) bestOfferAmong(nodes []*wire.Node, s *wire.Stage, taken places, failed failures) (best offer, found bool) {
+	for _, n := range nodes {
 		unreserved := p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID])
 		o, ok := p.retryOfferOf(s, n, unreserved, taken, failed)
 		isBest := ok && (!found || p.isBetter(s, o, best))
@@ -108,7 +114,8 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 
 // isBetter reports whether candidate suits a stage's next task better than best. For replicas, the node with the fewest
 // replicas of the stage wins. After that, the lower penalty for failures wins, then (for replicas) the node with the fewest
-// replicas of all models, then the better GPU, and then the node with more free cores.
+// replicas of all models, then (for elastic stages) the node with the fewest broken links, then the better GPU, and then the node
+// with more free cores.
 func (p *planner) isBetter(s *wire.Stage, candidate, best offer) bool {
 	isReplica := stagekind.Of(s.Kind).Apart
 	if isReplica {
@@ -125,6 +132,9 @@ func (p *planner) isBetter(s *wire.Stage, candidate, best offer) bool {
 		if load[candidate.node.ID] != load[best.node.ID] {
 			return load[candidate.node.ID] < load[best.node.ID]
 		}
+	}
+	if s.Run == jobfile.Elastic && len(p.broken[candidate.node.ID]) != len(p.broken[best.node.ID]) {
+		return len(p.broken[candidate.node.ID]) < len(p.broken[best.node.ID])
 	}
 	if candidate.gpuRank != best.gpuRank {
 		return candidate.gpuRank > best.gpuRank

@@ -150,6 +150,9 @@ func (p *planner) findPlace(
 	unplaced unplacedTasks, available map[string]wire.Resources, taken places, preemptible []*wire.Task,
 ) (offer, []*wire.Task, bool) {
 	offerWithout := func(n *wire.Node, leaving ...*wire.Task) (offer, bool) {
+		if len(p.broken.cutFrom(n.ID, taken)) > 0 {
+			return offer{}, false
+		}
 		free := available[n.ID]
 		for _, k := range leaving {
 			free = free.Plus(k.Granted)
