@@ -161,7 +161,8 @@ func (c *linkChecker) check(ctx context.Context) {
 	c.checkTargets(ctx, targets)
 }
 
-// checkTargets probes all targets concurrently, and reports the result.
+// checkTargets probes all targets concurrently, and reports the result. The worker watches the targets that fail, which tells a cut
+// link from a slow link.
 func (c *linkChecker) checkTargets(ctx context.Context, targets map[string]string) {
 	nodes := slices.Collect(maps.Keys(targets))
 	works := make([]bool, len(nodes))
@@ -177,6 +178,9 @@ func (c *linkChecker) checkTargets(ctx context.Context, targets map[string]strin
 	links := wire.Links{}
 	for k, node := range nodes {
 		links[node] = works[k]
+		if !works[k] {
+			c.watch(node)
+		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

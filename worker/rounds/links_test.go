@@ -70,6 +70,24 @@ func TestLinkChecker_ReportsLinksWhileTheMemberWaits(t *testing.T) {
 	})
 }
 
+func TestLinkChecker_WatchesThePeersThatFailACheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var watched []string
+		c := newLinkChecker(task.Env{WatchPeer: func(node string) { watched = append(watched, node) }})
+		c.probe = func(_ context.Context, addr string) error {
+			if addr == "c:1" {
+				return nil
+			}
+			return errors.New("cut")
+		}
+		c.beginRound(roundOn("a", "b", "c"), 0)
+		c.check(t.Context())
+		if diff := cmp.Diff([]string{"b"}, watched); diff != "" {
+			t.Errorf("watched workers (-want +got):\n%s", diff)
+		}
+	})
+}
+
 func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T) {
 	for failsAfter, want := range map[time.Duration]wire.Links{0: nil, collective.ProbeTime: {"b": false, "c": false}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -80,9 +98,10 @@ func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T)
 				got = links
 				reported = time.Now()
 			}
-			watched := map[string]bool{}
-			c.watch = func(node string) { watched[node] = true }
+			var watched, watchedAtLastProbe atomic.Int64
+			c.watch = func(string) { watched.Add(1) }
 			c.probe = func(context.Context, string) error {
+				watchedAtLastProbe.Store(watched.Load())
 				<-time.After(failsAfter)
 				return errors.New("no response")
 			}
@@ -90,10 +109,8 @@ func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T)
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("probes that fail after %v: %s", failsAfter, d)
 			}
-			for node := range want {
-				if !watched[node] {
-					t.Errorf("the worker watches %v, want also %s", watched, node)
-				}
+			if want != nil && watchedAtLastProbe.Load() == 0 {
+				t.Error("the worker watches no peer during the check, want the members")
 			}
 			if time.Since(reported) == 0 {
 				t.Error("the task joins before the leader can have received the report")

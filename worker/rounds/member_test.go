@@ -99,6 +99,7 @@ func runPair(t *testing.T, network *simnet.Network, work Work) *linkReports {
 func TestMember_ChecksLinksOnlyWhileItWaitsForPeers(t *testing.T) {
 	all := map[string]bool{"a": true, "b": true, "w": true}
 	none := map[string]bool{}
+	witness := map[string]bool{"w": true} // it has no hub
 	for name, c := range map[string]struct {
 		isMuted     bool
 		work        Work
@@ -107,7 +108,7 @@ func TestMember_ChecksLinksOnlyWhileItWaitsForPeers(t *testing.T) {
 	}{
 		"a join that hangs":      {isMuted: true, wantWatched: all, wantCheck: true},
 		"work without steps":     {wantWatched: none},
-		"steps that mostly wait": {work: Work{StepTime: func() time.Duration { return 0 }}, wantWatched: none, wantCheck: true},
+		"steps that mostly wait": {work: Work{StepTime: func() time.Duration { return 0 }}, wantWatched: witness, wantCheck: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
