@@ -87,7 +87,9 @@ func (n *Node) deployments() []gateway.Deployed {
 	v := n.core.State.Read()
 	var all []gateway.Deployed
 	for _, d := range v.DefaultOrder(nil) {
-		all = append(all, gateway.Deployed{Model: d.Model, Routes: d.Routes, Replicas: v.Replicas(d.Model)})
+		candidate, baseline := d.Trial()
+		trial := gateway.LatencyTrial{Candidate: candidate, Baseline: baseline, P99MS: d.Spec.P99MS}
+		all = append(all, gateway.Deployed{Model: d.Model, Routes: d.Routes, Replicas: v.Replicas(d.Model), Trial: trial})
 	}
 	return all
 }

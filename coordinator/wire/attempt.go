@@ -105,6 +105,8 @@ type LiveWindow struct {
 	// ByProbability is a histogram of the window's answers by predicted probability; null if the gateway runs an older
 	// release.
 	ByProbability *AnswerCounts `json:"by_probability,omitempty"`
+	// Pairs has the slow requests that the gateway has recently repeated on this version and on the previous version.
+	Pairs []LatencyPair `json:"pairs,omitempty"`
 }
 
 // GatewayReport is what a gateway sends to the leader every second, and as soon as a replica fails to respond.

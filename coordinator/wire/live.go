@@ -19,6 +19,27 @@ type LiveStats struct {
 	// Comparison compares the version with the version that a rollback would return to. It is present during a rollout and for
 	// an hour afterwards.
 	Comparison *LiveComparison `json:"comparison,omitempty"`
+	// LatencyComparison compares the version's latency with that of the version that a rollback would return to. It is
+	// present only while the version exceeds the deployment's latency threshold.
+	LatencyComparison *LatencyComparison `json:"latency_comparison,omitempty"`
+}
+
+// LatencyComparison compares two versions on slow requests that the gateways have repeated on both.
+type LatencyComparison struct {
+	Version     int     `json:"version"` // the baseline
+	Requests    int     `json:"requests"`
+	CandidateMS float64 `json:"candidate_ms"` // mean latency
+	BaselineMS  float64 `json:"baseline_ms"`  // mean latency
+	// BaselineFaster is true if the baseline is clearly faster than the candidate.
+	BaselineFaster bool `json:"baseline_faster"`
+}
+
+// LatencyPair has the latencies of one request that a gateway sent to two versions at the same moment. Both are 0 if the
+// baseline did not respond successfully.
+type LatencyPair struct {
+	Version     int     `json:"version"` // the baseline
+	CandidateMS float64 `json:"candidate_ms"`
+	BaselineMS  float64 `json:"baseline_ms"`
 }
 
 // LiveComparison compares two versions on the same live answers.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/wire"
 	"cohort/worker/serve"
 )
 
@@ -79,5 +80,14 @@ func TestResizeCache_EvictsWithoutWaitingForARequest(t *testing.T) {
 	hasEvicted := c.Server.ResizeCache(int64(full / 2))
 	if _, used := cacheSize(t, r); !hasEvicted || used > full/2 || used < full/4 {
 		t.Errorf("got %g bytes and the result %v, want nearly %g and true", used, hasEvicted, full/2)
+	}
+}
+
+func TestStateCache_SkipsUncachedStudent(t *testing.T) {
+	r := startReplica(t, storeModel(t, ofReKT).config(t))
+	_, err := sendSteps(r, wire.UncachedPrefix+"1", []wire.StepAttempt{{Skill: "7"}}, 0)
+	noError(t, err)
+	if students, _ := cacheSize(t, r); students != 0 {
+		t.Errorf("the replica caches %g students, want none", students)
 	}
 }

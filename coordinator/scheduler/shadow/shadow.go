@@ -1,6 +1,6 @@
 // Package shadow compares a new model version (the candidate) with the previous version (the baseline) on the same live
-// answers. Absolute thresholds would not work: with unusual students, every version scores badly, and a rollback would
-// not help.
+// traffic. Absolute thresholds would not work: with unusual students every version scores badly, on a busy worker every
+// version is slow, and a rollback would not help.
 package shadow
 
 import (

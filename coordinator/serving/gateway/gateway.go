@@ -28,6 +28,7 @@ type Deployed struct {
 	Model    string
 	Routes   []wire.Route
 	Replicas map[int][]string // addresses (host:port) by version
+	Trial    LatencyTrial
 }
 
 // Config holds the dependencies of a Gateway. Each coordinator has one Gateway. The functions may be called
@@ -140,7 +141,8 @@ func (g *Gateway) Close() {
 }
 
 // Run runs the gateway's background tasks until ctx ends. They update the routing table, check for a leader, report
-// live statistics, record the traffic history, close idle streams, probe suspect replicas and run shadow comparisons.
+// live statistics, record the traffic history, close idle streams, probe suspect replicas, and compare the quality and
+// latency of versions.
 func (g *Gateway) Run(ctx context.Context) {
 	loops := []func(context.Context){
 		g.followState,
@@ -150,6 +152,7 @@ func (g *Gateway) Run(ctx context.Context) {
 		func(ctx context.Context) { g.repeat(ctx, idleTime, func() { g.streams.closeIdle(idleTime) }) },
 		g.followSuspects,
 		g.runShadows,
+		g.runLatencySamples,
 	}
 
 	var running sync.WaitGroup

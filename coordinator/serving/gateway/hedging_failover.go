@@ -25,10 +25,10 @@ type replicaSearch struct {
 	hedgeDelay time.Duration // hedging delay: if a replica is silent for this long, the request is also sent to the next replica
 	// candidates returns the currently eligible replicas, best first.
 	candidates func() []*replica
-	// prepare returns the function that sends the request to a replica. The time spent in prepare does not count
-	// towards the replica's latency. The returned function may run concurrently with the functions for other
-	// replicas, and must return promptly when its context ends.
-	prepare func(ctx context.Context, r *replica) (sendRequest, error)
+	prepare    prepareFunc
+	// repeat prepares a repetition of the request for a latencySample, after the search has ended. A repetition must
+	// neither use nor change a replica's cache. If repeat is nil, the request is never repeated.
+	repeat prepareFunc
 
 	started        time.Time
 	tried          map[*replica]bool // replicas that were tried in this round
@@ -39,6 +39,11 @@ type replicaSearch struct {
 	final          *finalError   // an error that ends the search
 	failedVersions map[int]bool  // versions for which a failure has been counted
 }
+
+// prepareFunc returns the function that sends a request to a replica. The time spent in it does not count towards the
+// replica's latency. The returned function may run concurrently with the functions for other replicas, and must return
+// promptly when its context ends.
+type prepareFunc func(ctx context.Context, r *replica) (sendRequest, error)
 
 // sendRequest sends a request to one replica and returns its response.
 type sendRequest func(ctx context.Context) (*replicaResponse, error)
@@ -429,7 +434,11 @@ func (s *replicaSearch) markFailed(v int) {
 // countRequest adds the request to a version's live statistics. Batches are excluded, because a deployment's thresholds
 // apply to interactive requests.
 func (s *replicaSearch) countRequest(v int, start time.Time, failed bool) {
-	if !s.batch {
-		s.g.countRequest(s.name, v, start, failed)
+	if s.batch {
+		return
+	}
+	s.g.countRequest(s.name, v, start, failed)
+	if sample := s.g.sampleOf(s.name); sample != nil && s.repeat != nil {
+		sample.keepIfSlow(v, time.Since(start), s.repeat)
 	}
 }

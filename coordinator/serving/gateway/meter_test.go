@@ -37,6 +37,7 @@ func TestLatencyBucket_UpperBoundIsSlightlyAboveLatency(t *testing.T) {
 func TestLiveStats_CoverOnlyRecentRequestsAndAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &Gateway{Config: Config{State: state.New()}, meters: meters{byVersion: map[version]*meter{}}, reports: reports{byGateway: map[string]report{}}}
+		g.table.Store(&table{})
 		for k := range 200 {
 			took := time.Millisecond
 			if k >= 195 {

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -102,6 +103,17 @@ type stepQuery struct {
 	// checksSkills is true if the caller will call unknownSkills on the response. If the version's manifest is not
 	// available, unknownSkills needs P(correct) for every skill.
 	checksSkills bool
+
+	stateKey string // if not empty, it replaces timeline.stateKey
+}
+
+// forRepetition returns the query for a latencySample. Its state key is new, so every replica has to replay the history, and
+// no version profits from a warmer cache. The student is not traced, because that would change the gateway's cache.
+func (q stepQuery) forRepetition() stepQuery {
+	q.stateKey = wire.UncachedPrefix + rand.Text()
+	q.needsStudent = false
+	q.needsNext = false
+	return q
 }
 
 // request converts q to a wire.StepRequest. It leaves the student and the answers unset.
@@ -182,6 +194,9 @@ func (g *Gateway) askModel(
 		candidates: func() []*replica { return g.candidates(m.name, order) },
 		prepare: func(ctx context.Context, r *replica) (sendRequest, error) {
 			return g.prepareStep(ctx, m.name, r, recorded, from, query)
+		},
+		repeat: func(ctx context.Context, r *replica) (sendRequest, error) {
+			return g.prepareStep(ctx, m.name, r, recorded, from, query.forRepetition())
 		},
 	}
 	response, responder, err := search.run(ctx)

@@ -109,6 +109,7 @@ func (g *Gateway) newProxySearch(r *http.Request, request replicaRequest) (*repl
 			return send, nil
 		},
 	}
+	search.repeat = search.prepare // replicas keep no state for these requests
 	// A scoring request waits long enough for a new replica to start. A health check keeps the shorter limit.
 	if r.Method == http.MethodPost {
 		search.retryLimit = holdTime

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/scheduler/shadow"
 	"cohort/coordinator/wire"
 )
 
@@ -70,7 +71,7 @@ func (r *reports) slowVerdicts(now time.Time) (verdicts []map[string]bool) {
 func (g *Gateway) Live(model string) map[int]wire.LiveStats {
 	now := time.Now()
 	remote := g.reports.windows(model, now)
-	local := g.meters.windows(now, model)[model]
+	local := g.localWindows(now, model)[model]
 	windowsByVersion := map[int][]wire.LiveWindow{}
 	for _, gatewayWindows := range append(remote, local) {
 		for v, window := range gatewayWindows {
@@ -83,14 +84,49 @@ func (g *Gateway) Live(model string) map[int]wire.LiveStats {
 		stats[v] = liveStatistics(v, windows)
 	}
 	g.addComparison(model, stats)
+	g.addLatencyComparison(model, windowsByVersion, stats)
 	return stats
+}
+
+// localWindows returns this gateway's statistics like meters.windows, and adds each candidate's latency pairs.
+func (g *Gateway) localWindows(now time.Time, model string) map[string]map[int]wire.LiveWindow {
+	byModel := g.meters.windows(now, model)
+	for name, byVersion := range byModel {
+		sample := g.sampleOf(name)
+		if sample == nil {
+			continue
+		}
+		if window, ok := byVersion[sample.Candidate]; ok {
+			window.Pairs = sample.listPairs()
+			byVersion[sample.Candidate] = window
+		}
+	}
+	return byModel
+}
+
+// addLatencyComparison adds the result of all gateways' latency pairs to the live statistics of a slow candidate.
+func (g *Gateway) addLatencyComparison(model string, windows map[int][]wire.LiveWindow, byVersion map[int]wire.LiveStats) {
+	sample := g.sampleOf(model)
+	if sample == nil {
+		return
+	}
+	stats := byVersion[sample.Candidate]
+	if stats.P99MS <= sample.P99MS {
+		return
+	}
+	var pairs []wire.LatencyPair
+	for _, window := range windows[sample.Candidate] {
+		pairs = append(pairs, window.Pairs...)
+	}
+	stats.LatencyComparison = shadow.CompareLatency(pairs, sample.Baseline, sample.P99MS)
+	byVersion[sample.Candidate] = stats
 }
 
 // sendReport sends this gateway's live statistics to the leader. silent lists the addresses of replicas that did not
 // respond. It sends nothing if this node is the leader, if no leader is known, or if there is nothing to report. A
 // failed report is not retried.
 func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
-	windows := g.meters.windows(time.Now(), "") // must run on the leader too, because it removes old meters
+	windows := g.localWindows(time.Now(), "") // must run on the leader too, because it removes old meters
 	unrouted := g.unrouted.windows(time.Now(), "")
 	leaderURL := g.LeaderURL()
 	_, isLeader := g.Serving() //nolint:contextcheck // the leadership context is not needed

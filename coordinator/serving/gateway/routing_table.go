@@ -35,6 +35,7 @@ type model struct {
 	routes []wire.Route       // sorted by version
 	pools  map[int][]*replica // by version, sorted by address
 	lostAt time.Time          // when the model lost its last replica (see replicaLossTime); zero if it has a replica
+	sample *latencySample     // nil unless a new version's latency is being checked
 
 	findStarter sync.Once // sets hasStarter
 	hasStarter  bool
@@ -89,6 +90,7 @@ func newTable(old *table, deployments []Deployed) *table {
 			}
 		}
 		m.lostAt = old.replicaLossTime(m)
+		m.sample = old.reuseSample(d.Model, d.Trial)
 		t.models[d.Model] = m
 		if t.defaultModel == "" {
 			t.defaultModel = d.Model

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,7 +102,7 @@ func (g *Gateway) sendStep(
 		return nil, &finalError{err}
 	}
 	request := query.request()
-	request.Student = seen.stateKey()
+	request.Student = cmp.Or(query.stateKey, seen.stateKey())
 	request.From = from
 	request.Recall = from - min(from, begin)
 	firstFresh, _ := seen.freshSpan()
