@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/client"
+	"cohort/coordinator/scheduler/shadow"
 	"cohort/coordinator/wire"
 )
 
@@ -98,6 +99,9 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 	if d.Default {
 		p.printf("default model: serves requests that do not name a model\n")
 	}
+	if note := latencyNote(d); note != "" {
+		p.printf("%s\n", note)
+	}
 	if len(d.Versions) == 0 {
 		return nil
 	}
@@ -109,6 +113,37 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 		rows[k] = append(rows[k], valueOrDash(oneLine(noteOf(d, v))))
 	}
 	return p.printTable("VERSION | TRAFFIC | READY | REQUESTS | ERRORS | P99 | CALIBRATION | AUC | NOTE", rows)
+}
+
+// latencyNote says whether a new version that exceeds the latency threshold will be rolled back. It returns "" if there is no
+// such version.
+func latencyNote(d wire.DeploymentView) string {
+	candidate, baseline := d.Trial()
+	var live *wire.LiveStats
+	canCompare := false
+	for _, v := range d.Versions {
+		switch v.Version {
+		case candidate:
+			live = v.Live
+		case baseline:
+			canCompare = v.Ready > 0
+		}
+	}
+	if live == nil || d.Spec.P99MS == 0 || live.P99MS <= d.Spec.P99MS {
+		return ""
+	}
+
+	slow := fmt.Sprintf("version %d exceeds the p99 threshold of %g ms", candidate, d.Spec.P99MS)
+	c := live.LatencyComparison
+	switch {
+	case !canCompare:
+		return fmt.Sprintf("%s; if this lasts, it is rolled back as soon as version %d has a replica", slow, baseline)
+	case c == nil:
+		return fmt.Sprintf("%s, but version %d has not been measured on the same requests; no rollback is due", slow, baseline)
+	case c.BaselineFaster:
+		return fmt.Sprintf("%s, and is rolled back if this lasts: %s", slow, shadow.DescribeLatency(c))
+	}
+	return fmt.Sprintf("%s, but version %d is not clearly faster, so no rollback is due: %s", slow, baseline, shadow.DescribeLatency(c))
 }
 
 // printReplicas prints a table of a deployment's replicas, unless the output is JSON or quiet.

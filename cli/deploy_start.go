@@ -23,7 +23,7 @@ func (p *program) deployStartCommand() *cli.Command {
 		&cli.StringFlag{Name: "canary", Usage: "comma-separated traffic `PERCENTAGES` for the canary steps, such as 10,50"},
 		&cli.DurationFlag{Name: "hold", Usage: "monitor each canary step for this `DURATION`"},
 		&cli.Float64Flag{Name: "error-rate", Usage: "roll back if more than this `FRACTION` of requests fail; 0 disables the check"},
-		&cli.DurationFlag{Name: "p99", Usage: "roll back if the p99 latency exceeds this `DURATION`"},
+		&cli.DurationFlag{Name: "p99", Usage: "roll back if the p99 latency exceeds this `DURATION` and the previous version is clearly faster"},
 		&cli.Float64Flag{Name: "calibration", Usage: "`THRESHOLD` for the bias of live predictions; 0 disables the comparison with the previous version"},
 		&cli.DurationFlag{Name: "for", Usage: "roll back only after a threshold has been exceeded for this `DURATION`"},
 		&cli.BoolFlag{Name: "manual", Usage: "only start the replicas; shift traffic yourself with \"cohort deploy promote\""},
@@ -39,9 +39,9 @@ receives traffic. To change only the replicas of the serving version, use "cohor
 
 Omitted flags keep the deployment's current settings. A new deployment has two replicas and uses
 the blue-green strategy. It rolls back if one of these conditions lasts for 30 seconds: more than
-2 % of requests fail, the p99 latency exceeds 250 ms, or the previous version predicts the same
-answers clearly better. Later scheduled runs use the same settings, until you submit their job
-file again.
+2 % of requests fail, the p99 latency exceeds 250 ms and the previous version is clearly faster,
+or the previous version predicts the same answers clearly better. Later scheduled runs use the
+same settings, until you submit their job file again.
 
 The first model that you deploy becomes the default model, which serves requests that do not
 name a model. With --default, this model becomes the default as soon as it receives traffic, or

@@ -241,3 +241,32 @@ a/serve/1  rasch@1  w2      slow
 		t.Error(d)
 	}
 }
+
+func TestDeployStatus_ExplainsSlowVersion(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name       string
+		comparison *wire.LatencyComparison
+		noReplica  bool
+		want       string
+	}{
+		{name: "no replica", noReplica: true, want: "as soon as version 1 has a replica"},
+		{name: "not measured", want: "version 1 has not been measured"},
+		{name: "equally slow", comparison: &wire.LatencyComparison{Version: 1}, want: "version 1 is not clearly faster"},
+		{name: "clearly faster", comparison: &wire.LatencyComparison{Version: 1, BaselineFaster: true}, want: "is rolled back if this lasts"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			d := canaryOf(10)
+			d.Versions[0].Live = &wire.LiveStats{Requests: 200, P99MS: 300, LatencyComparison: c.comparison}
+			if c.noReplica {
+				d.Versions[1].Ready = 0
+			}
+			_, url := newFake(t, map[string][]any{deployment: {d}})
+			got := cohort(t, "", nil, "deploy", "status", "rasch", "--addr", url).out
+			if !strings.Contains(got, c.want) {
+				t.Errorf("status = %q, want it to contain %q", got, c.want)
+			}
+		})
+	}
+}

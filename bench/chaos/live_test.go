@@ -93,9 +93,8 @@ func TestServing_FailsNoRequestDuringReplicaLossAndRollback(t *testing.T) {
 	s := newSite(t)
 	s.train(1, gatesOpen, "correct")
 	s.do("deploy", "start", served+"@1", "-q")
-	for seed := range 2 {
-		s.train(2+seed, gatesOpen, "correct")
-	}
+	s.train(2, gatesOpen, "correct")
+	s.train(3, gatesOpen, "correct", "--set", "model.hidden=768", "--set", "train.epochs=1") // much slower to serve
 	s.train(4, gatesWorse, "correct")
 	seen := &answers{last: map[int]time.Time{}}
 	traffic := s.startTraffic(rate(t), s.ask(seen))
@@ -212,16 +211,21 @@ func (s *site) cameAndWent() (took time.Duration, back wire.DeploymentView) {
 	return took, back
 }
 
-// breakBound deploys a version with an unattainable latency threshold, and checks its automatic rollback.
+// comparisonTime is how long the gateways need to find the previous version faster: three repetitions, a second apart.
+const comparisonTime = 3 * time.Second
+
+// breakBound deploys a slow version with an unattainable latency threshold, and checks its automatic rollback.
 func (s *site) breakBound(traffic *bench.Traffic, seen *answers) {
 	s.t.Helper()
 	s.do("deploy", "start", served+"@3", "-d", "--p99", "1us", "--for", boundFor.String())
 	took, back := s.cameAndWent()
 	s.t.Logf("rolled back by itself %v after it had come, bound %v: %s", took, boundFor, back.Reason)
-	if took != 0 && (took < boundFor || measuresServing() && took > boundFor+2*time.Second) {
+	isLate := measuresServing() && took > comparisonTime+boundFor+2*time.Second
+	if took != 0 && (took < boundFor || isLate) {
 		s.t.Errorf("a bound that may be broken for %v was held after %v", boundFor, took)
 	}
-	if !strings.Contains(back.Reason, "p99") || seen.of(3).IsZero() {
+	namesBoth := strings.Contains(back.Reason, "p99") && strings.Contains(back.Reason, "for version 1")
+	if !namesBoth || seen.of(3).IsZero() {
 		s.t.Errorf("rolled back because: %s", back.Reason)
 	}
 	s.unfailing(traffic, "rollback by itself")

@@ -134,7 +134,8 @@ func (s *site) awaitVoters() {
 }
 
 // train trains and registers a version of the model. columns is the value of data.columns.correct in the job file.
-func (s *site) train(seed int, gates, columns string) {
+// flags are passed to "cohort job run".
+func (s *site) train(seed int, gates, columns string, flags ...string) {
 	s.t.Helper()
 	path := filepath.Join(s.t.TempDir(), "job.yaml")
 	name := "weekly"
@@ -153,7 +154,7 @@ gates: %s
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		s.t.Fatal(err)
 	}
-	s.do("job", "run", path, "-q")
+	s.do(append([]string{"job", "run", path, "-q"}, flags...)...)
 }
 
 // do runs a client command, which must succeed.

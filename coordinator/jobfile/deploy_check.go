@@ -100,7 +100,8 @@ type DeploySpec struct {
 	Hold string `yaml:"hold" json:"hold,omitempty"`
 	// ErrorRate is the maximum fraction of failed requests.
 	ErrorRate float64 `yaml:"error_rate" json:"error_rate"`
-	// P99MS is the maximum 99th-percentile latency, in milliseconds.
+	// P99MS is the maximum 99th-percentile latency, in milliseconds. A slower version is rolled back only if the
+	// previous version is clearly faster on the same requests, or has no replica.
 	P99MS float64 `yaml:"p99_ms" json:"p99_ms"`
 	// Calibration is the maximum bias: the difference between the mean prediction and the fraction of correct answers.
 	// A new version is rolled back if its log loss is significantly worse than the previous version's, and it has

@@ -3,7 +3,6 @@ package placement
 import (
 	"fmt"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/shadow"
 	"cohort/coordinator/wire"
 )
@@ -40,7 +39,7 @@ func (r *rollout) checkThresholds(live Live, last, current Health) {
 	}
 
 	minDuration := r.d.Spec.ForMS()
-	for _, b := range findBreaches(r.d.Spec, stats) {
+	for _, b := range r.findBreaches(stats, last) {
 		key := Breach{Model: r.d.Model, Version: version, Bound: b.threshold}
 		since, known := last.breaches[key]
 		if !known {
@@ -53,9 +52,6 @@ func (r *rollout) checkThresholds(live Live, last, current Health) {
 		if r.breachText == "" || (isOverdue && !r.overdue) {
 			r.breachText = b.text
 			r.overdue = isOverdue
-			if b.threshold != "calibration" { // the calibration check covers the whole rollout, so its message omits the period
-				r.breachText += r.breachPeriod()
-			}
 		}
 	}
 }
@@ -71,21 +67,46 @@ func (r *rollout) breachPeriod() string {
 // breach has the name of an exceeded threshold, and a description for the user.
 type breach struct{ threshold, text string }
 
-// findBreaches returns the thresholds that a version currently exceeds.
-func findBreaches(spec jobfile.DeploySpec, s wire.LiveStats) []breach {
+// uncomparedLatency names the latency threshold while the previous version has no replica.
+const uncomparedLatency = "p99_ms without comparison"
+
+// findBreaches returns the checks that the version under evaluation currently fails.
+func (r *rollout) findBreaches(s wire.LiveStats, last Health) []breach {
+	spec := r.d.Spec
+	exceeds := func(value, limit float64) bool { return s.Requests >= minRequests && limit > 0 && value > limit }
 	var breaches []breach
-	check := func(threshold, label string, value, limit float64) {
-		if limit > 0 && value > limit {
-			text := fmt.Sprintf("%s %.3g is above %.3g", label, value, limit)
-			breaches = append(breaches, breach{threshold: threshold, text: text})
+	if exceeds(s.ErrorRate(), spec.ErrorRate) {
+		text := fmt.Sprintf("its error rate %.3g is above %.3g%s", s.ErrorRate(), spec.ErrorRate, r.breachPeriod())
+		breaches = append(breaches, breach{threshold: "error_rate", text: text})
+	}
+	if exceeds(s.P99MS, spec.P99MS) {
+		if b, ok := r.latencyBreach(s, last); ok {
+			breaches = append(breaches, b)
 		}
 	}
-	if s.Requests >= minRequests {
-		check("error_rate", "its error rate", s.ErrorRate(), spec.ErrorRate)
-		check("p99_ms", "its p99 latency in ms", s.P99MS, spec.P99MS)
-	}
-	if text := shadow.Worse(s.Comparison, spec.Calibration); text != "" {
+	if text := shadow.Worse(s.Comparison, spec.Calibration); text != "" { // it covers the whole rollout, so it states no period
 		breaches = append(breaches, breach{threshold: "calibration", text: text})
 	}
 	return breaches
+}
+
+// latencyBreach returns the breach of a version that exceeds the latency threshold. ok is false unless the previous version
+// is clearly faster or has no replica. The rollout then continues, because waiting would make neither version faster, and
+// would postpone all later versions.
+func (r *rollout) latencyBreach(s wire.LiveStats, last Health) (b breach, ok bool) {
+	version, baseline := r.d.Trial()
+	text := fmt.Sprintf("its p99 latency of %.1f ms is above %g ms%s", s.P99MS, r.d.Spec.P99MS, r.breachPeriod())
+
+	// A rollback needs a replica to return to, so a rollback that became due without a replica stays due.
+	since, known := last.breaches[Breach{Model: r.d.Model, Version: version, Bound: uncomparedLatency}]
+	awaitedReplica := known && since+r.d.Spec.ForMS() <= r.now
+	if awaitedReplica || len(r.v.Replicas(r.d.Model)[baseline]) == 0 {
+		return breach{threshold: uncomparedLatency, text: text + "; the previous version had no replica for a comparison"}, true
+	}
+
+	c := s.LatencyComparison
+	if c == nil || c.Version != baseline || !c.BaselineFaster {
+		return breach{}, false
+	}
+	return breach{threshold: "p99_ms", text: text + "; " + shadow.DescribeLatency(c)}, true
 }

@@ -271,8 +271,12 @@ func TestRollout_RollsBackWhenThresholdIsExceeded(t *testing.T) {
 		stats wire.LiveStats
 		say   string
 	}{
-		"errors":  {broken(2), "its error rate 0.1 is above 0.02 for 30s"},
-		"latency": {wire.LiveStats{Requests: 10, P99MS: 300}, "its p99 latency in ms 300 is above 250 for 30s"},
+		"errors": {broken(2), "its error rate 0.1 is above 0.02 for 30s"},
+		"latency": {
+			wire.LiveStats{Requests: 10, P99MS: 300, LatencyComparison: fasterVersion(1)},
+			"its p99 latency of 300.0 ms is above 250 ms for 30s; " +
+				"on the same 8 requests, it took 290.0 ms on average against 12.0 ms for version 1",
+		},
 		"quality": {
 			wire.LiveStats{Comparison: &wire.LiveComparison{
 				Version: 1, Students: 30, Answers: 900, Significant: true,
@@ -305,9 +309,9 @@ func TestRollout_RollsBackWhenThresholdIsExceeded(t *testing.T) {
 
 func TestRollout_DoesNotRollBackOnTooFewSamples(t *testing.T) {
 	for name, stats := range map[string]wire.LiveStats{
-		"few requests": {Requests: 9, Errors: 9, P99MS: 9999},
+		"few requests": {Requests: 9, Errors: 9, P99MS: 9999, LatencyComparison: fasterVersion(1)},
 		"few answers":  {Answers: 99, Right: 0, Predicted: 99},
-		"at the bound": {Requests: 100, Errors: 2, P99MS: 250, Answers: 100, Right: 0, Predicted: 15},
+		"at the bound": {Requests: 100, Errors: 2, P99MS: 250, Answers: 100, Right: 0, Predicted: 15, LatencyComparison: fasterVersion(1)},
 	} {
 		h := newTraffic(t, 1)
 		h.start(1, specOf("blue-green"))

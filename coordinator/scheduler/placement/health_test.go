@@ -1,0 +1,116 @@
+package placement_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// fasterVersion returns a comparison in which the given baseline is clearly faster.
+func fasterVersion(baseline int) *wire.LatencyComparison {
+	return &wire.LatencyComparison{Version: baseline, Requests: 8, CandidateMS: 290, BaselineMS: 12, BaselineFaster: true}
+}
+
+// newTrial returns a cluster in which version 2 has just received traffic from version 1.
+func newTrial(t *testing.T, strategy string) *traffic {
+	t.Helper()
+	h := newTraffic(t, 1)
+	h.start(1, specOf(strategy))
+	h.pass(5 * time.Second)
+	h.version(2)
+	h.start(2, specOf(strategy))
+	h.pass(5 * time.Second)
+	return h
+}
+
+// setReplicasReady makes all replicas of a version ready or unready.
+func (h *traffic) setReplicasReady(version int, isReady bool) {
+	h.stuck[version] = !isReady
+	for _, k := range h.s.Read().Tasks(nil, h.deployment().Jobs[version], state.ServeStage) {
+		h.must(wire.CmdTaskReady, wire.TaskReady{Task: k.ID, Token: k.Token})
+	}
+	h.ready()
+}
+
+func TestRollout_RollsBackSlowVersionOnlyIfPreviousIsFaster(t *testing.T) {
+	equallySlow := &wire.LatencyComparison{Version: 1, Requests: 8, CandidateMS: 290, BaselineMS: 280}
+	for _, c := range []struct {
+		name         string
+		comparison   *wire.LatencyComparison
+		wantRollback bool
+	}{
+		{name: "clearly faster", comparison: fasterVersion(1), wantRollback: true},
+		{name: "equally slow", comparison: equallySlow},
+		{name: "missing figure"},
+		{name: "figure of an earlier rollout", comparison: fasterVersion(7)},
+	} {
+		for _, strategy := range []string{"canary", "blue-green"} {
+			t.Run(c.name+"/"+strategy, func(t *testing.T) {
+				h := newTrial(t, strategy)
+				h.live[1] = healthy(1) // other requests, so it is no evidence
+				h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: c.comparison}
+				h.pass(11 * time.Minute) // both canary steps
+
+				wantVersion := 2
+				if c.wantRollback {
+					wantVersion = 1
+				}
+				if d := h.deployment(); d.Share(wantVersion) != 100 {
+					t.Errorf("routes = %v (%s), want all traffic on version %d", d.Routes, d.Reason, wantVersion)
+				}
+				m, _ := h.s.Read().Model(nil, rasch)
+				isBlocked := len(m.Rollbacks) > 0
+				if isBlocked != c.wantRollback {
+					t.Errorf("blocked = %t, want %t", isBlocked, c.wantRollback)
+				}
+			})
+		}
+	}
+}
+
+func TestRollout_AppliesLatencyThresholdAloneIfPreviousHasNoReplica(t *testing.T) {
+	for _, strategy := range []string{"canary", "blue-green"} {
+		t.Run(strategy, func(t *testing.T) {
+			h := newTrial(t, strategy)
+			h.setReplicasReady(1, false)
+			h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
+			h.pass(time.Minute)
+			h.setReplicasReady(1, true)
+			h.pass(5 * time.Second)
+
+			d := h.deployment()
+			if d.Share(1) != 100 {
+				t.Errorf("routes = %v, want all traffic on version 1", d.Routes)
+			}
+			if want := "had no replica"; !strings.Contains(d.Reason, want) {
+				t.Errorf("reason = %q, want it to contain %q", d.Reason, want)
+			}
+		})
+	}
+}
+
+func TestRollout_ComparesLatencyAgainAfterBriefLossOfReplicas(t *testing.T) {
+	h := newTrial(t, "blue-green")
+	h.setReplicasReady(1, false)
+	h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
+	h.pass(20 * time.Second)
+	h.setReplicasReady(1, true)
+	h.pass(time.Minute)
+	if d := h.deployment(); d.Share(2) != 100 {
+		t.Errorf("routes = %v (%s), want all traffic on version 2", d.Routes, d.Reason)
+	}
+}
+
+func TestRollout_ForgetsThatPreviousWasFasterEarlier(t *testing.T) {
+	h := newTrial(t, "blue-green")
+	h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: fasterVersion(1)}
+	h.pass(20 * time.Second)
+	h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
+	h.pass(time.Minute)
+	if d := h.deployment(); d.Share(2) != 100 {
+		t.Errorf("routes = %v (%s), want all traffic on version 2", d.Routes, d.Reason)
+	}
+}
