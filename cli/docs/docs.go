@@ -26,6 +26,7 @@ func contents() (parts []string, topics [][]string) {
 		{
 			"data", "columns", "postgresql", "kafka", "datasets",
 			"features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
+			"automatic-rollback",
 			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
 			"operations", "retention", "capacity", "sizing", "memory", "backup", "upgrades", "upgrade-from-25",
 			"older-upgrades", "early-upgrades",
