@@ -94,7 +94,7 @@ func TestServing_FailsNoRequestDuringReplicaLossAndRollback(t *testing.T) {
 	s.train(1, gatesOpen, "correct")
 	s.do("deploy", "start", served+"@1", "-q")
 	s.train(2, gatesOpen, "correct")
-	s.train(3, gatesOpen, "correct", "--set", "model.hidden=768", "--set", "train.epochs=1") // much slower to serve
+	s.train(3, gatesOpen, "correct", "--set", "model.hidden=512", "--set", "train.epochs=3") // much slower to serve
 	s.train(4, gatesWorse, "correct")
 	seen := &answers{last: map[int]time.Time{}}
 	traffic := s.startTraffic(rate(t), s.ask(seen))
