@@ -29,18 +29,24 @@ type LatencyComparison struct {
 	Version     int     `json:"version"` // the baseline
 	Requests    int     `json:"requests"`
 	CandidateMS float64 `json:"candidate_ms"` // mean latency
+	QueuedMS    float64 `json:"queued_ms"`    // the part of CandidateMS that was spent waiting for the replica's other requests
 	BaselineMS  float64 `json:"baseline_ms"`  // mean latency
 	// BaselineFaster is true if the baseline is clearly faster than the candidate.
 	BaselineFaster bool `json:"baseline_faster"`
 }
 
-// LatencyPair has the latencies of one request that a gateway sent to two versions at the same moment. Both are 0 if the
+// LatencyPair has the latencies of one request that a gateway sent to two versions at the same moment. They are 0 if the
 // baseline did not respond successfully.
 type LatencyPair struct {
 	Version     int     `json:"version"` // the baseline
 	CandidateMS float64 `json:"candidate_ms"`
+	QueuedMS    float64 `json:"queued_ms"` // the part of CandidateMS that was spent waiting for the replica's other requests
 	BaselineMS  float64 `json:"baseline_ms"`
 }
+
+// HeaderQueueTime in a request asks a replica how long the request has waited for other requests. The same header in the
+// response has the estimate in microseconds. Replicas of older releases ignore it.
+const HeaderQueueTime = "Cohort-Queue-Time"
 
 // LiveComparison compares two versions on the same live answers.
 type LiveComparison struct {

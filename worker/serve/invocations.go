@@ -61,10 +61,16 @@ func (r *Replica) predict(ctx context.Context, w http.ResponseWriter, req *http.
 		return nil, err
 	}
 	sequences := m.orderedSequences(&q, zone)
+	start := r.work.start()
 	p, err := m.AfterEach(ctx, sequences, q.at, len(text) > largeBody)
 	if err != nil {
 		return nil, err
 	}
+	answers := 0
+	for _, sequence := range sequences {
+		answers += len(sequence)
+	}
+	reportQueueTime(w, req, r.work.finish(start, answers))
 	return m.predictions(p, q), nil
 }
 

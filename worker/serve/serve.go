@@ -54,6 +54,7 @@ type Replica struct {
 	learned  *learnedQuestions
 	buffers  sync.Pool // pool of *[]byte for step responses
 	metrics  *metrics
+	work     workMeter
 	log      *slog.Logger
 	server   *Server
 	mount    *mount          // the replica's path on the server
@@ -91,6 +92,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 		model: m, metrics: measures, version: c.Version, timeout: c.Timeout, log: c.Logger, server: c.Server,
 		states: newStateCache(budgetFor(c, s)), learned: newLearnedQuestions(c, m.Network), onRequest: c.OnRequest,
 	}
+	r.work.lanes = int64(max(c.Threads, 1))
 	r.longSteps = semaphore.NewWeighted(longStepBudget)
 	r.stopping, r.stop = context.WithCancel(c.Server.closing)
 	r.metrics.addGauges(m, r.states)

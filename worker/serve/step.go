@@ -38,11 +38,13 @@ func (r *Replica) handleStep(w http.ResponseWriter, req *http.Request) {
 	}
 	room := r.takeBuffer()
 	defer r.buffers.Put(room)
+	start := r.work.start()
 	out, status, err := r.runStep(ctx, q, *room)
 	if err != nil {
 		r.writeFailure(w, err)
 		return
 	}
+	reportQueueTime(w, req, r.work.finish(start, len(q.Attempts)))
 	writeJSON(w, status, out)
 	*room = out[:0]
 }

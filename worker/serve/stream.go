@@ -117,5 +117,10 @@ func (r *Replica) runBinaryStep(ctx context.Context, payload, room []byte) (out 
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
-	return r.runStep(ctx, q, room)
+	start := r.work.start()
+	out, status, err = r.runStep(ctx, q, room)
+	if err == nil {
+		r.work.finish(start, len(q.Attempts))
+	}
+	return out, status, err
 }

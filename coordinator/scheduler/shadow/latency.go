@@ -13,6 +13,9 @@ import (
 //
 // The rule counts pairs, because a percentile of a small sample is just its slowest request. A pause of a shared worker
 // delays both requests of a pair, so neither version loses. Random delays make both versions lose some pairs.
+//
+// The candidate's wait in its replica's queue does not count towards the factor. After a blue-green switch, the baseline
+// has no queue, but it would have one with the same traffic.
 const (
 	slowerFactor = 2
 	minLosses    = 3
@@ -51,7 +54,6 @@ func (p *Pairs) List() (pairs []wire.LatencyPair) {
 // CompareLatency summarizes the pairs in which the given baseline version responded. It returns nil if there are none.
 // thresholdMS is the deployment's latency threshold.
 func CompareLatency(pairs []wire.LatencyPair, baseline int, thresholdMS float64) *wire.LatencyComparison {
-	loses := func(own, other float64) bool { return own > thresholdMS && own >= slowerFactor*other }
 	c := &wire.LatencyComparison{Version: baseline}
 	candidateLosses := 0
 	baselineLosses := 0
@@ -61,11 +63,12 @@ func CompareLatency(pairs []wire.LatencyPair, baseline int, thresholdMS float64)
 		}
 		c.Requests++
 		c.CandidateMS += pair.CandidateMS
+		c.QueuedMS += pair.QueuedMS
 		c.BaselineMS += pair.BaselineMS
-		if loses(pair.CandidateMS, pair.BaselineMS) {
+		if pair.CandidateMS > thresholdMS && pair.CandidateMS-pair.QueuedMS >= slowerFactor*pair.BaselineMS {
 			candidateLosses++
 		}
-		if loses(pair.BaselineMS, pair.CandidateMS) {
+		if pair.BaselineMS > thresholdMS && pair.BaselineMS >= slowerFactor*pair.CandidateMS {
 			baselineLosses++
 		}
 	}
@@ -73,6 +76,7 @@ func CompareLatency(pairs []wire.LatencyPair, baseline int, thresholdMS float64)
 		return nil
 	}
 	c.CandidateMS /= float64(c.Requests)
+	c.QueuedMS /= float64(c.Requests)
 	c.BaselineMS /= float64(c.Requests)
 	c.BaselineFaster = candidateLosses >= minLosses && baselineLosses == 0
 	return c
@@ -80,6 +84,10 @@ func CompareLatency(pairs []wire.LatencyPair, baseline int, thresholdMS float64)
 
 // DescribeLatency states both versions' latencies in a comparison, from the candidate's point of view.
 func DescribeLatency(c *wire.LatencyComparison) string {
-	return fmt.Sprintf("on the same %d requests, it took %.1f ms on average against %.1f ms for version %d",
-		c.Requests, c.CandidateMS, c.BaselineMS, c.Version)
+	queued := ""
+	if c.QueuedMS >= 1 {
+		queued = fmt.Sprintf(" (%.1f ms of it in a queue)", c.QueuedMS)
+	}
+	return fmt.Sprintf("on the same %d requests, it took %.1f ms on average%s against %.1f ms for version %d",
+		c.Requests, c.CandidateMS, queued, c.BaselineMS, c.Version)
 }

@@ -16,6 +16,11 @@ func pairs(n int, candidateMS, baselineMS float64) []wire.LatencyPair {
 	return slices.Repeat([]wire.LatencyPair{{Version: 1, CandidateMS: candidateMS, BaselineMS: baselineMS}}, n)
 }
 
+// queued returns three pairs in which the candidate took a second, including the given wait, and the baseline took 50 ms.
+func queued(waitMS float64) []wire.LatencyPair {
+	return slices.Repeat([]wire.LatencyPair{{Version: 1, CandidateMS: 1000, QueuedMS: waitMS, BaselineMS: 50}}, 3)
+}
+
 func TestCompareLatency_RequiresClearlyFasterBaseline(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -25,6 +30,8 @@ func TestCompareLatency_RequiresClearlyFasterBaseline(t *testing.T) {
 		{name: "clearly faster", pairs: pairs(3, 300, 150), wantFaster: true},
 		{name: "faster, although also above the threshold", pairs: pairs(3, 2000, 400), wantFaster: true},
 		{name: "faster on some requests", pairs: slices.Concat(pairs(3, 300, 5), pairs(6, 5, 5)), wantFaster: true},
+		{name: "faster even without the candidate's queue", pairs: queued(800), wantFaster: true},
+		{name: "faster only because it has no queue", pairs: queued(950)},
 		{name: "equally slow", pairs: pairs(9, 300, 290)},
 		{name: "slightly faster", pairs: pairs(9, 300, 160)},
 		{name: "both within the threshold", pairs: pairs(9, 250, 1)},

@@ -200,7 +200,12 @@ func newFake(t *testing.T) *fake {
 		_, _ = fmt.Fprintf(w, `{"predictions":%q,"type":%q}`, text, r.Header.Get("Content-Type"))
 	})
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n") })
-	f.server = httptest.NewServer(mux)
+	f.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get(wire.HeaderQueueTime) != "" {
+			w.Header().Set(wire.HeaderQueueTime, "7000")
+		}
+		mux.ServeHTTP(w, r)
+	}))
 	f.addr = f.server.Listener.Addr().String()
 	t.Cleanup(f.server.Close)
 	return f

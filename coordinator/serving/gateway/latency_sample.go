@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -146,18 +147,19 @@ func (g *Gateway) measurePair(ctx context.Context, m *model, request prepareFunc
 	defer cancel()
 	start := time.Now()
 	var sending sync.WaitGroup
-	var candidateTook time.Duration
+	var candidateTook, queued time.Duration
 	sending.Go(func() {
-		_ = sendRepetition(ctx, sendToCandidate) // a timeout counts as slow; other failures are left to the error rate
+		queued, _ = sendRepetition(ctx, sendToCandidate) // a timeout counts as slow; other failures are left to the error rate
 		candidateTook = time.Since(start)
 	})
-	err = sendRepetition(ctx, sendToBaseline)
+	_, err = sendRepetition(ctx, sendToBaseline)
 	baselineTook := time.Since(start)
 	sending.Wait()
 	if err != nil {
 		return pair, err
 	}
 	pair.CandidateMS = milliseconds(candidateTook)
+	pair.QueuedMS = milliseconds(queued)
 	pair.BaselineMS = milliseconds(max(baselineTook, time.Microsecond)) // 0 would mean a failure
 	return pair, nil
 }
@@ -184,15 +186,22 @@ func (r *replica) worker() string {
 	return hostPort
 }
 
-// sendRepetition returns an error unless the replica responds with status 200.
-func sendRepetition(ctx context.Context, send sendRequest) error {
-	return panics.Catch(ctx, func() error {
-		response, err := send(ctx)
-		if err == nil && response.status != http.StatusOK {
-			return fmt.Errorf("a replica responded with status %d", response.status)
-		}
+// sendRepetition returns how long the request has waited for the replica's other requests. It returns an error unless the
+// replica responds with status 200.
+func sendRepetition(ctx context.Context, send sendRequest) (queued time.Duration, err error) {
+	var response *replicaResponse
+	err = panics.Catch(ctx, func() (err error) {
+		response, err = send(ctx)
 		return err
 	})
+	if err != nil {
+		return 0, err
+	}
+	if response.status != http.StatusOK {
+		return 0, fmt.Errorf("a replica responded with status %d", response.status)
+	}
+	micros, _ := strconv.ParseInt(response.header.Get(wire.HeaderQueueTime), 10, 64) // 0 if the replica runs an older release
+	return time.Duration(micros) * time.Microsecond, nil
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

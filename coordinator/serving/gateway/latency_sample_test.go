@@ -82,6 +82,18 @@ func TestRepetition_HasNoFigureIfBaselineFails(t *testing.T) {
 	}
 }
 
+func TestRepetition_ReportsCandidatesQueueTime(t *testing.T) {
+	for path, body := range map[string]string{"/invocations": `{}`, "/v1/students/ann/attempts": attemptText("1", "s1", true)} {
+		o := newFakeCluster(t, "")
+		o.deployTrial(newFake(t), newFake(t))
+		o.send(path, body)
+		o.repeatNow()
+		if got := o.Live("m")[2].LatencyComparison; got == nil || got.QueuedMS != 7 {
+			t.Errorf("%s: comparison = %+v, want the fake replica's queue time of 7 ms", path, got)
+		}
+	}
+}
+
 func TestRepetition_RunsInBackground(t *testing.T) {
 	t.Parallel()
 	o := newFakeCluster(t, "")

@@ -108,8 +108,14 @@ func (g *Gateway) newProxySearch(r *http.Request, request replicaRequest) (*repl
 			send := func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, target, request) }
 			return send, nil
 		},
+		repeat: func(_ context.Context, target *replica) (sendRequest, error) {
+			repetition := request
+			repetition.header = request.header.Clone()
+			repetition.header.Set(wire.HeaderQueueTime, "1")
+			send := func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, target, repetition) }
+			return send, nil
+		},
 	}
-	search.repeat = search.prepare // replicas keep no state for these requests
 	// A scoring request waits long enough for a new replica to start. A health check keeps the shorter limit.
 	if r.Method == http.MethodPost {
 		search.retryLimit = holdTime

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,9 +26,10 @@ const upgradePause = time.Minute
 var errNoStream = errors.New("no step stream is available")
 
 // deliverStep sends a step to a replica. It uses a step stream (see wire.StepProtocol) once the replica has offered
-// streams, and HTTP otherwise.
+// streams, and HTTP otherwise. A repetition for a latencySample always uses HTTP, because it needs a header.
 func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepRequest) (*replicaResponse, error) {
-	if r.canStream() {
+	isRepetition := strings.HasPrefix(q.Student, wire.UncachedPrefix)
+	if r.canStream() && !isRepetition {
 		response, err := g.streamStep(ctx, r, q)
 		if !errors.Is(err, errNoStream) {
 			return response, err
@@ -41,6 +43,9 @@ func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepReque
 	// A step is idempotent. The nil Idempotency-Key header is not sent, but it tells http.Transport that it may retry
 	// the POST if an idle connection turns out to be closed.
 	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
+	if isRepetition {
+		header.Set(wire.HeaderQueueTime, "1")
+	}
 	request := replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: replicaTimeout}
 	response, err := g.send(ctx, r, request)
 	if err != nil {
