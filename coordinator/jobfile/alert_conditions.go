@@ -22,6 +22,11 @@ const (
 	//
 	// Fix the cause that the alert names. See `cohort docs operations`.
 	WhenWorkerSuspended = "worker-suspended"
+	// WhenLinkBroken fires when a stage has found that two workers cannot connect to each other. No stage uses them together until
+	// the link is repaired.
+	//
+	// Open the workers' `listen` ports to each other, and check their `advertise` addresses. See `cohort docs distributed-training`.
+	WhenLinkBroken = "link-broken"
 	// WhenNoWorkers fires when no worker is ready, so that nothing can run.
 	//
 	// Check `cohort node list`. Start a worker, or return one to service with `cohort node undrain WORKER`.
@@ -168,7 +173,7 @@ func AlertConditions() []string {
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenQuorumLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
-		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey, WhenHistoriesStale,
+		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey, WhenHistoriesStale, WhenLinkBroken,
 	}
 }
 
@@ -186,6 +191,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenWaiting, When: WhenWaiting, For: "15m"},
 		{Name: WhenWorkerLost, When: WhenWorkerLost, For: "1m"},
 		{Name: WhenWorkerSuspended, When: WhenWorkerSuspended, Again: "24h"},
+		{Name: WhenLinkBroken, When: WhenLinkBroken, For: "30s", Again: "24h"},
 		{Name: WhenNoWorkers, When: WhenNoWorkers, For: "1m", Again: "4h"},
 		{Name: WhenLate, When: WhenLate, Group: []string{"schedule"}},
 		{Name: WhenSkipped, When: WhenSkipped, Group: []string{"schedule"}, Again: "24h"},

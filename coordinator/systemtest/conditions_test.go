@@ -73,6 +73,12 @@ var conditions = map[string]func(s *troubled) (end func()){
 		machine.set(fullDisk)
 		return func() { machine.set(healthy) }
 	},
+	jobfile.WhenLinkBroken: func(s *troubled) func() {
+		s.startWorker("w2")
+		s.net.Mute("w1", "w2")
+		s.submit(strings.Replace(s.pipeline(simulate.Config{Students: 40, Skills: 3, Answers: 10, Seed: 1}, ""), "workers: 1", "workers: 2", 1))
+		return func() { s.net.Heal("w1") }
+	},
 	jobfile.WhenNoWorkers: (*troubled).loseWorker,
 	jobfile.WhenSkipped: func(s *troubled) func() {
 		_, err := s.api.PutSchedule(s.t.Context(), wire.ScheduleRequest{

@@ -68,7 +68,7 @@ type observedCluster struct {
 
 // watchedConditions are the alert conditions that a half-broken machine can cause.
 func watchedConditions() []string {
-	return []string{jobfile.WhenCoordinatorLost, jobfile.WhenQuorumLost, jobfile.WhenDiskFault}
+	return []string{jobfile.WhenCoordinatorLost, jobfile.WhenQuorumLost, jobfile.WhenDiskFault, jobfile.WhenLinkBroken}
 }
 
 func startObservedCluster(t *testing.T) *observedCluster {

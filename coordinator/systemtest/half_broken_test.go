@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/service/admission"
+	"cohort/coordinator/wire"
 )
 
 // halfFault is a fault that leaves a machine running, with the symptoms that an operator must see. The leader is c1.
@@ -84,6 +85,10 @@ func halfFaults() []halfFault {
 			want: symptoms{Silent: c3, Notices: []string{"coordinator-lost", "quorum-lost"}, Blamed: c3},
 		},
 		{
+			name: "a firewall separates two workers", begin: (*observedCluster).separateWorkers,
+			want: symptoms{Notices: []string{"link-broken"}, Blamed: []string{"w1", "w2"}},
+		},
+		{
 			name: "all disks are slow",
 			begin: func(c *observedCluster) func() {
 				for _, m := range c.machines {
@@ -140,6 +145,20 @@ func TestStalledDiskOfLeader_FailsNoAttempt(t *testing.T) {
 		}
 		attempts.Wait()
 	})
+}
+
+// separateWorkers runs a divided pipeline on three workers, of which w1 and w2 cannot connect.
+func (c *observedCluster) separateWorkers() (end func()) {
+	c.cores = 1
+	pipeline := &dividedCluster{simCluster: c.simCluster, api: c.client("laptop"), lakeDir: c.t.TempDir()}
+	for _, id := range []string{"w1", "w2", "w3"} {
+		pipeline.startReadyWorker(id)
+	}
+	c.net.Mute("w1", "w2")
+	pipeline.addWeek(0)
+	pipeline.submit(3, true)
+	pipeline.awaitEnd(wire.Done)
+	return func() { c.net.Heal("w1") }
 }
 
 // overload keeps the leader's admission queue full.

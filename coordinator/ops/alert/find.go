@@ -38,6 +38,7 @@ func findProblems(in Input) map[string][]problem {
 	findBlockingRollouts(in, add)
 	findLostWorkers(in, add)
 	findSuspendedWorkers(in, add)
+	findBrokenLinks(in.View.Nodes(nil), add)
 	findDeploymentProblems(in, add)
 	findLateBackup(in, add)
 	findLostBlobs(in, add)

@@ -132,7 +132,7 @@ func (s *replicaSearch) searchAfterFirst(
 	ctx context.Context, first *replica, start time.Time, delay time.Duration,
 ) (*replicaResponse, *replica, error) {
 	if result := s.awaitReplica(ctx, first, start, delay); result != nil {
-		return s.finishWith(result)
+		return s.finishWith(ctx, result)
 	}
 	if err := s.fatalError(ctx); err != nil {
 		return nil, nil, err
@@ -147,7 +147,7 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 	for {
 		for r := s.nextReplica(); r != nil; r = s.nextReplica() {
 			if result := s.tryReplica(ctx, r); result != nil {
-				return s.finishWith(result)
+				return s.finishWith(ctx, result)
 			}
 			if err := s.fatalError(ctx); err != nil {
 				return nil, nil, err
@@ -172,7 +172,7 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 			admission.Park(ctx) // requests for other models must not queue behind this failover
 		}
 		if result := s.await(ctx, nil, retryPause); result != nil {
-			return s.finishWith(result)
+			return s.finishWith(ctx, result)
 		}
 		if err := s.fatalError(ctx); err != nil {
 			s.countUnrouted()
@@ -180,17 +180,6 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 		}
 		clear(s.tried)
 	}
-}
-
-// finishWith ends the search with a replica's response. If the request is still in flight on a replica of another version,
-// it counts as failed for that version, because without hedging the client would have had no response.
-func (s *replicaSearch) finishWith(result *sendResult) (*replicaResponse, *replica, error) {
-	for r := range s.inFlight {
-		if r.version != result.from.version {
-			s.countFailure(r.version)
-		}
-	}
-	return result.reply, result.from, nil
 }
 
 // fatalError returns the error that must end the search immediately, or nil.

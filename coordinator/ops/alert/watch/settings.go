@@ -41,6 +41,7 @@ func checkSettings(text string, level int) error {
 		jobfile.WhenTokenExpiring:   featurelevel.AlertEvents,
 		jobfile.WhenMaskKey:         featurelevel.AlertEvents,
 		jobfile.WhenHistoriesStale:  featurelevel.RenamedPipelines,
+		jobfile.WhenLinkBroken:      featurelevel.UnreachablePeers,
 		jobfile.WhenRunFinished:     featurelevel.AlertEvents,
 		jobfile.WhenPromoted:        featurelevel.AlertEvents,
 	}

@@ -21,6 +21,7 @@ func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
 		{newRule, wire.LevelFileAlerts - 1, false},
 		{newRule, wire.LevelFileAlerts, true},
 		{"alerts: {rules: [{name: a, when: quorum-lost}]}", featurelevel.RenamedPipelines - 1, false},
+		{"alerts: {rules: [{name: a, when: link-broken}]}", featurelevel.UnreachablePeers - 1, false},
 		{"alerts: {rules: [{name: a, when: worker-suspended}]}", wire.LevelWorkerHealth - 1, false},
 		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining - 1, false},
 		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining, true},
