@@ -101,7 +101,7 @@ bench-students: $(if $(BINARY),,build) # measure the student API with 50,000 and
 bench-courses: $(if $(BINARY),,build) # compare the cost of the same attempts with 10 and 100 courses, and measure 1,000 idle courses
 	$(GO) run ./bench/courses -binary $(or $(BINARY),bin/cohort) $(FLAGS)
 
-# BINARY is as above. FLAGS takes the flags of bench/overload, such as "-leader" or "-loads 1.2,10".
+# BINARY is as above. FLAGS takes the flags of bench/overload, such as "-retries", "-leader" or "-loads 1.2,10".
 DURATION ?= 30s
 MODE     ?= plain|tls
 bench-overload: $(if $(BINARY),,build) # load a cluster on CPU 0 at 2 and 5 times its capacity, from a load generator on CPU 1

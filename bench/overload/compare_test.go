@@ -25,6 +25,8 @@ func compareLoad(sides [2]side, load float64) {
 	report("%gx: %.0f requests/s offered; medians (ranges)\n", load, load*capacity)
 	reportPairs("successful attempts/s", phases, func(p phase) float64 { return p.attemptRate })
 	reportPairs("successful requests/s", phases, func(p phase) float64 { return p.share * capacity })
+	reportPairs("p50 ms", phases, func(p phase) float64 { return 1e3 * p.p50.Seconds() })
+	reportPairs("p99 ms", phases, func(p phase) float64 { return 1e3 * p.p99.Seconds() })
 	reportPairs("CPU ms per success", phases, func(p phase) float64 { return 1e3 * p.cpuPerSuccess })
 }
 

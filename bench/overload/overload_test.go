@@ -39,7 +39,7 @@ var (
 const (
 	minMedian = 0.8
 	minWorst  = 0.6
-	maxP99    = time.Second // applies to the median p99 over all runs
+	maxP99    = time.Second // applies to the median p99 over all runs, apart from the wait for a connection
 )
 
 // BenchmarkOverload measures a cluster's capacity in requests per second, and then sends multiples of that rate. It
@@ -124,16 +124,16 @@ func runLoad(c *cluster, g *generator, load float64) {
 	median, last := len(shares)/2, len(shares)-1
 	report("%4gx: median %.0f%% of the capacity, range %.0f%% to %.0f%%; median p99 %v\n",
 		load, 100*shares[median], 100*shares[0], 100*shares[last], p99s[median].Round(time.Millisecond))
-	if offered := min(load, 1); shares[median] < minMedian*offered || shares[0] < minWorst*offered || p99s[median] > maxP99 {
+	if offered := min(load, 1); shares[median] < minMedian*offered || shares[0] < minWorst*offered || p99s[median] > maxP99+*poolTimeout {
 		c.b.Errorf("%gx missed a target: want a median of %.0f%% of the capacity, at least %.0f%% in each run, and a p99 under %v",
-			load, 100*minMedian, 100*minWorst, maxP99)
+			load, 100*minMedian, 100*minWorst, maxP99+*poolTimeout)
 	}
 }
 
 // phase is the result of runPhase.
 type phase struct {
 	share         float64       // goodput as a fraction of the capacity
-	p99           time.Duration // of the successful responses
+	p50, p99      time.Duration // of the successful responses
 	attemptRate   float64       // successful attempts per second
 	cpuPerSuccess float64       // CPU seconds of all nodes per successful request, including the cost of shedding
 }
@@ -169,7 +169,7 @@ func runPhase(c *cluster, g *generator, load, capacity float64) phase {
 		b.Errorf("%gx: the worker was declared lost, want no lost lease", load)
 	}
 	return phase{
-		share: goodput / capacity, p99: t.percentile(99),
+		share: goodput / capacity, p50: t.percentile(50), p99: t.percentile(99),
 		attemptRate: float64(t.attempts) / duration.Seconds(), cpuPerSuccess: spent.Seconds() / float64(len(t.latencies)),
 	}
 }

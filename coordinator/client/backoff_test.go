@@ -16,6 +16,7 @@ import (
 type sheddingServer struct {
 	rejections int
 	retryAfter string
+	hold       time.Duration // how long a rejection takes
 	tries      int
 	ids        map[string]bool
 }
@@ -24,6 +25,7 @@ func (s *sheddingServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	s.ids[r.Header.Get(wire.HeaderRequest)] = true
 	if s.tries++; s.tries <= s.rejections {
+		<-time.After(s.hold)
 		w.Header().Set("Retry-After", s.retryAfter)
 		w.WriteHeader(http.StatusTooManyRequests)
 	}
@@ -56,6 +58,17 @@ func TestClient_BacksOffWhenServerIsOverloaded(t *testing.T) {
 			if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeTooMany || s.tries > maxTries {
 				t.Errorf("Retry-After %q: %v after %d tries; want too_many after at most %d", retryAfter, err, s.tries, maxTries)
 			}
+		}
+	})
+}
+
+func TestClient_RetriesRejectionThatOutlastedItsPatience(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := &sheddingServer{rejections: 1, retryAfter: "1", hold: 2 * time.Second, ids: map[string]bool{}}
+		c := client.New([]string{"c1"}, client.Options{HTTP: &http.Client{Transport: s}})
+		if _, err := c.Submit(t.Context(), "name: job"); err != nil {
+			t.Errorf("Submit() = %v, want success at the second try", err)
 		}
 	})
 }

@@ -47,6 +47,7 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	failed := failures{}
 	giveUp := began.Add(c.patience)
 	probeTimeout := firstProbeTimeout
+	wasShed := false
 	for tries := 1; ; tries++ {
 		addrs := c.addrs.list()
 		addr := c.addrs.first()
@@ -55,7 +56,11 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 			return r, nil
 		}
 		if shed, ok := errors.AsType[*shedError](err); ok {
-			if time.Now().After(giveUp) || !sleep.For(ctx, shed.backoff(time.Since(began))) {
+			if !wasShed { // the coordinator may have held the rejection for the whole patience
+				wasShed = true
+				giveUp = time.Now().Add(c.patience)
+			}
+			if time.Until(giveUp) < retryPause || !sleep.For(ctx, shed.backoff(time.Since(began))) {
 				return nil, shed.reply
 			}
 			tries-- // retry the same coordinator, since the others forward to the same leader

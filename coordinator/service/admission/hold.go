@@ -10,6 +10,10 @@ import (
 const (
 	// rejectionDelay is the minimum time from a request's arrival to its rejection.
 	rejectionDelay = time.Second
+	// Each held rejection lengthens the next one by delayPerHeld, because a flood's cost is its number of connections divided by
+	// the delay. With a longer maxRejectionDelay, clients would time out and reconnect.
+	delayPerHeld      = 2 * time.Millisecond
+	maxRejectionDelay = 2 * time.Second
 	// maxHeld limits the delayed rejections. A client without a bounded pool opens a connection for each of them.
 	maxHeld = 4096
 )
@@ -19,7 +23,9 @@ const (
 // and the lease renewals need.
 func (c *Controller) HoldRejection(ctx context.Context, arrived time.Time) {
 	defer c.held.Add(-1)
-	if c.held.Add(1) <= maxHeld {
-		sleep.For(ctx, rejectionDelay-time.Since(arrived))
+	others := c.held.Add(1) - 1
+	if others < maxHeld {
+		delay := min(rejectionDelay+time.Duration(others)*delayPerHeld, maxRejectionDelay)
+		sleep.For(ctx, delay-time.Since(arrived))
 	}
 }

@@ -40,6 +40,19 @@ func TestHoldRejection_EndsASecondAfterTheArrival(t *testing.T) {
 	}
 }
 
+func TestHoldRejection_LengthensWithTheFlood(t *testing.T) {
+	t.Parallel()
+	for held, want := range map[int64]time.Duration{250: 1500 * time.Millisecond, 2000: maxRejectionDelay} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newController(1)
+			c.held.Store(held)
+			if got := timeToReject(t.Context(), c, 0); got != want {
+				t.Errorf("with %d held: rejected after %v, want %v", held, got, want)
+			}
+		})
+	}
+}
+
 func TestHoldRejection_BoundsHeldRejections(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
