@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -47,7 +48,7 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	failed := failures{}
 	giveUp := began.Add(c.patience)
 	probeTimeout := firstProbeTimeout
-	wasShed := false
+	var firstShed time.Time
 	for tries := 1; ; tries++ {
 		addrs := c.addrs.list()
 		addr := c.addrs.first()
@@ -56,11 +57,8 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 			return r, nil
 		}
 		if shed, ok := errors.AsType[*shedError](err); ok {
-			if !wasShed { // the coordinator may have held the rejection for the whole patience
-				wasShed = true
-				giveUp = time.Now().Add(c.patience)
-			}
-			if time.Until(giveUp) < retryPause || !sleep.For(ctx, shed.backoff(time.Since(began))) {
+			firstShed = cmp.Or(firstShed, time.Now()) // the coordinator may have held the rejection for the whole patience
+			if c.patience-time.Since(firstShed) < retryPause || !sleep.For(ctx, shed.backoff(time.Since(began))) {
 				return nil, shed.reply
 			}
 			tries-- // retry the same coordinator, since the others forward to the same leader

@@ -141,7 +141,7 @@ func (g *Group) handleControl(p *peer, h header) bool {
 		return true
 	case kindAbort:
 		g.fail(g.reportedLoss(p, int(h.offset)))
-	case kindHello, kindBeat, kindData, kindSparse, kindProbe:
+	case kindHello, kindBeat, kindData, kindSparse, kindProbe, kindPing:
 	}
 	return false
 }

@@ -18,7 +18,7 @@ func (a *api) refuseDuringStall(rt route.Route) route.Func {
 	if !rt.Leader || !isForUsers || rt.Has(route.DuringStall) {
 		return rt.Serve
 	}
-	return func(w http.ResponseWriter, r *http.Request) error {
+	return func(w http.ResponseWriter, r *http.Request) error { //nolint:contextcheck // a stall also cancels the request
 		if rt.IsRead(r) || access.Of(r.Context()).IsNode() {
 			return rt.Serve(w, r)
 		}
@@ -28,7 +28,7 @@ func (a *api) refuseDuringStall(rt route.Route) route.Func {
 		ctx, cancel := context.WithCancelCause(r.Context())
 		defer cancel(nil)
 		committing := a.Consensus.Committing()
-		stop := context.AfterFunc(committing, func() { //nolint:contextcheck // a stall also cancels the request
+		stop := context.AfterFunc(committing, func() { //nolint:contextcheck // as above
 			cancel(fmt.Errorf("%w; this request may still take effect, so repeat it unchanged", context.Cause(committing)))
 		})
 		defer stop()

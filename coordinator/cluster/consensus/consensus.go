@@ -116,7 +116,7 @@ type Node struct {
 	operations  *operations
 	leaderTerm  *leaderTerm
 	caughtUp    atomic.Bool                     // see CaughtUp
-	committing  atomic.Pointer[context.Context] // see Committing
+	committing  atomic.Pointer[commitPeriod]    // see Committing
 	rejoined    atomic.Uint64                   // log index below which this member does not vote; see WithholdVote
 	disk        *diskwatch.Monitor              // may be nil
 	ballast     atomic.Pointer[ballast.Ballast] // makes garbage collection rarer until the node has caught up
@@ -168,8 +168,8 @@ func Open(c Config) (*Node, error) {
 	n.leaderTerm = watchLeaderTerm(n.raft)
 	n.loops.Go(func() { n.replication.inbox.run(c.Transport.Consumer(), n.down) })
 	n.loops.Go(n.sendHeartbeats)
-	markStalled := n.markCommitting()
-	n.loops.Go(func() { n.watchCommits(markStalled) })
+	n.committing.Store(newCommitPeriod())
+	n.loops.Go(n.watchCommits)
 	n.loops.Go(func() { n.fsm.hashes.run(n.stopped) })
 	if limit := cmp.Or(c.Snapshots, DefaultSnapshots()).Replay; c.Dir != "" && limit > 0 {
 		n.saver.Go(func() { n.boundReplay(limit) })

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,24 +28,30 @@ const (
 //
 // Proposals keep waiting during a stall. A caller that must not wait watches Committing.
 func (n *Node) Stall() error {
-	if !n.IsLeader() {
-		return nil
+	if reason := n.committing.Load().stall.Load(); reason != nil && n.IsLeader() {
+		return *reason
 	}
-	return context.Cause(n.Committing())
+	return nil
 }
 
 // Committing returns a context that is cancelled when this node stalls, with the reason as its cause.
-func (n *Node) Committing() context.Context { return *n.committing.Load() }
+func (n *Node) Committing() context.Context { return n.committing.Load().ctx }
 
-// markCommitting replaces the result of Committing, and returns the function that cancels it.
-func (n *Node) markCommitting() context.CancelCauseFunc {
-	ctx, markStalled := context.WithCancelCause(context.Background())
-	n.committing.Store(&ctx)
-	return markStalled
+// commitPeriod lasts from the end of one stall to the end of the next.
+type commitPeriod struct {
+	ctx    context.Context //nolint:containedctx // cancelled when the stall begins
+	cancel context.CancelCauseFunc
+	stall  atomic.Pointer[error] // nil until the stall begins
+}
+
+func newCommitPeriod() *commitPeriod {
+	p := &commitPeriod{}
+	p.ctx, p.cancel = context.WithCancelCause(context.Background())
+	return p
 }
 
 // watchCommits maintains the result of Committing until the node is closed.
-func (n *Node) watchCommits(markStalled context.CancelCauseFunc) {
+func (n *Node) watchCommits() {
 	ticker := time.NewTicker(stallCheckInterval)
 	defer ticker.Stop()
 	var progress Progress
@@ -60,14 +67,16 @@ func (n *Node) watchCommits(markStalled context.CancelCauseFunc) {
 		if waited > n.timings.Stall() {
 			reason = n.commitFacts(waited).stallReason(n.timings)
 		}
-		wasStalled := n.Committing().Err() != nil
+		period := n.committing.Load()
+		wasStalled := period.stall.Load() != nil
 		switch {
 		case reason != nil && !wasStalled:
-			markStalled(reason)
+			period.stall.Store(&reason)
+			period.cancel(reason)
 			// The log may be on the stalled disk, and must not keep the stall from ending.
 			n.loops.Go(func() { n.log.Error("writes are refused until the leader can commit again", "reason", reason) })
 		case reason == nil && wasStalled:
-			markStalled = n.markCommitting()
+			n.committing.Store(newCommitPeriod())
 		}
 	}
 }

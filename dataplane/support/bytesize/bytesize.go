@@ -16,4 +16,3 @@ func Format(n int64) string {
 		return fmt.Sprintf("%.1f GiB", float64(n)/(1<<30))
 	}
 }
-
