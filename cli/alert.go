@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
 
@@ -39,6 +41,7 @@ func (p *program) alertListCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
+		p.warnOfFrozenAlerts(c.Context, api)
 		now := time.Now()
 		return printList(p, alerts, func(a wire.AlertView) string { return a.ID },
 			"ID | RULE | STATUS | COUNT | SINCE | LABELS | TEXT", func(a wire.AlertView) []string {
@@ -47,6 +50,16 @@ func (p *program) alertListCommand() *cli.Command {
 	})
 	c.Description = "The default alert rules are active unless the configuration file defines its own rules without keep_defaults. To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
 	return c
+}
+
+// warnOfFrozenAlerts says if the leader cannot commit, because no incident can then be opened.
+func (p *program) warnOfFrozenAlerts(ctx context.Context, api *client.Client) {
+	all, _ := api.Coordinators(ctx) // the list of incidents is useful without this check
+	for _, c := range all {
+		if c.Leader && c.Fault != "" {
+			p.inform("warning: new incidents are missing, because %s", c.Fault)
+		}
+	}
 }
 
 // alertStatus returns an incident's status, followed by ", silenced" if a silence covers the incident.

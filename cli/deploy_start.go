@@ -23,7 +23,9 @@ func (p *program) deployStartCommand() *cli.Command {
 		&cli.StringFlag{Name: "canary", Usage: "comma-separated traffic `PERCENTAGES` for the canary steps, such as 10,50"},
 		&cli.DurationFlag{Name: "hold", Usage: "monitor each canary step for this `DURATION`"},
 		&cli.Float64Flag{Name: "error-rate", Usage: "roll back if more than this `FRACTION` of requests fail; 0 disables the check"},
-		&cli.DurationFlag{Name: "p99", Usage: "roll back if the p99 latency exceeds this `DURATION` and the previous version is clearly faster"},
+		&cli.DurationFlag{
+			Name: "p99", Usage: "roll back if the p99 latency exceeds this `DURATION` and the previous version is clearly faster",
+		},
 		&cli.Float64Flag{Name: "calibration", Usage: "`THRESHOLD` for the bias of live predictions; 0 disables the comparison with the previous version"},
 		&cli.DurationFlag{Name: "for", Usage: "roll back only after a threshold has been exceeded for this `DURATION`"},
 		&cli.BoolFlag{Name: "manual", Usage: "only start the replicas; shift traffic yourself with \"cohort deploy promote\""},

@@ -253,7 +253,10 @@ func TestDeployStatus_ExplainsSlowVersion(t *testing.T) {
 		{name: "no replica", noReplica: true, want: "as soon as version 1 has a replica"},
 		{name: "not measured", want: "version 1 has not been measured"},
 		{name: "equally slow", comparison: &wire.LatencyComparison{Version: 1}, want: "version 1 is not clearly faster"},
-		{name: "clearly faster", comparison: &wire.LatencyComparison{Version: 1, BaselineFaster: true}, want: "is rolled back if this lasts"},
+		{
+			name: "clearly faster", comparison: &wire.LatencyComparison{Version: 1, BaselineFaster: true},
+			want: "is rolled back if this lasts",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

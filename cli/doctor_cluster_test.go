@@ -43,3 +43,17 @@ func TestDoctor_ReportsTheErrorsOfCoordinators(t *testing.T) {
 		})
 	}
 }
+
+func TestStalledLeader_IsReportedByDoctorAndAlertList(t *testing.T) {
+	t.Parallel()
+	const reason = "the leader cannot commit"
+	_, url := newFake(t, map[string][]any{
+		"GET /v1/status":       {wire.StatusReply{Leader: "c1"}},
+		"GET /v1/nodes":        {[]wire.NodeView{}},
+		"GET /v1/alerts":       {[]wire.AlertView{}},
+		"GET /v1/coordinators": {[]wire.Coordinator{{ID: "c1", Leader: true, Fault: reason}}},
+		"GET /v1/checkup":      {wire.Checkup{Stall: reason}},
+	})
+	cohort(t, "", nil, "doctor", "--addr", url, "--data-dir", t.TempDir()).expect(t, 7, reason)
+	cohort(t, "", nil, "alert", "list", "--addr", url).expect(t, 0, reason)
+}

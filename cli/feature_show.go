@@ -66,7 +66,9 @@ func (p *program) printFeatureSet(f wire.FeatureSetView) error {
 		for _, c := range t.Columns {
 			columns = append(columns, c.Name)
 		}
-		rows = append(rows, []string{t.Name, groupDigits(t.Rows), bytesize.Format(t.Bytes), strings.Join(t.Keys, ", "), strings.Join(columns[len(t.Keys):], ", ")})
+		rows = append(rows, []string{
+			t.Name, groupDigits(t.Rows), bytesize.Format(t.Bytes), strings.Join(t.Keys, ", "), strings.Join(columns[len(t.Keys):], ", "),
+		})
 	}
 	return p.printTable("TABLE | ROWS | SIZE | KEYS | COLUMNS", rows)
 }

@@ -114,7 +114,8 @@ func (p *program) runImport(ctx context.Context, im *importer.Importer) (importe
 	printer.Go(func() {
 		for shown := (importer.Progress{}); sleep.For(running, importProgressEvery); {
 			if progress := im.Progress(); progress != shown {
-				p.inform("%s: %s of %s; %s of artifacts transferred", progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), bytesize.Format(progress.Bytes))
+				p.inform("%s: %s of %s; %s of artifacts transferred",
+					progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), bytesize.Format(progress.Bytes))
 				shown = progress
 				if progress.Retry != "" {
 					p.inform("retrying: %s", oneLine(progress.Retry))

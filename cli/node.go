@@ -99,7 +99,8 @@ func machineUseOfAll(m *wire.MachineUse) string {
 	if m == nil {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f of %s, %s of %s", m.Cores, plural(m.AllCores, "core"), bytesize.Format(m.MemoryBytes), bytesize.Format(m.AllMemory))
+	return fmt.Sprintf("%.1f of %s, %s of %s",
+		m.Cores, plural(m.AllCores, "core"), bytesize.Format(m.MemoryBytes), bytesize.Format(m.AllMemory))
 }
 
 // usedMemory formats a worker's allocated memory and its capacity. It returns only the capacity if nothing is
@@ -133,7 +134,8 @@ func (p *program) nodeStatusCommand() *cli.Command {
 			{"reason", valueOrDash(oneLine(cmp.Or(n.Reason, n.DescribeSuspensions())))},
 			{"alive", fmt.Sprint(n.Alive)},
 			{"cores given to tasks", usedOfAll(n.Used.Cores, n.Resources.Cores)},
-			{"memory given to tasks", fmt.Sprintf("%s of %s", bytesize.Format(n.Used.MemoryMB<<20), bytesize.Format(n.Resources.MemoryMB<<20))},
+			{"memory given to tasks", fmt.Sprintf("%s of %s",
+				bytesize.Format(n.Used.MemoryMB<<20), bytesize.Format(n.Resources.MemoryMB<<20))},
 			{"machine uses", machineUseOfAll(n.Machine)},
 			{"GPUs", valueOrDash(strings.Join(gpuUsage(n), ", "))},
 			{"kernels", valueOrDash(n.Kernels)},

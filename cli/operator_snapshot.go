@@ -214,7 +214,10 @@ func (p *program) snapshotListCommand() *cli.Command {
 			all = append(all, snapshotOf(m))
 		}
 		err = printList(p, all, func(s snapshot) string { return s.Name }, "NAME | TAKEN | JOBS | VERSIONS | ATTEMPTS | SIZE | MISSING", func(s snapshot) []string {
-			return []string{s.Name, formatMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), bytesize.Format(s.Bytes), groupDigits(len(s.Missing))}
+			return []string{
+				s.Name, formatMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions),
+				groupDigits(int64(s.Contents.Attempts)), bytesize.Format(s.Bytes), groupDigits(len(s.Missing)),
+			}
 		})
 		return errors.Join(append(corrupt, err)...)
 	})

@@ -26,7 +26,7 @@ func (n *Node) checkUp() wire.Checkup {
 	hash := n.consensus.StateHash()
 	c.StateIndex = hash.Index
 	c.StateHash = hash.Hash
-	if err := cmp.Or(n.disk.Fault(), n.audit.Stall()); err != nil {
+	if err := cmp.Or(n.disk.Fault(), n.audit.Fault()); err != nil {
 		c.DiskFault = err.Error()
 	}
 	if err := n.consensus.Stall(); err != nil {

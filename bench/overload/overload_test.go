@@ -52,8 +52,9 @@ func BenchmarkOverload(b *testing.B) {
 				sides = append(sides, startSide(b, *oldBinary, name == "tls"))
 			}
 			for b.Loop() {
-				report("%5s %10s %12s %11s %7s %7s %8s %8s %8s %7s %9s %11s %12s %6s  %-16s %-18s %s\n", "load", "capacity/s", "successful/s", "of capacity",
-					"p50 ms", "p99 ms", "429s", "unsent", "timeouts", "errors", "elections", "connections", "max probe ms", "steal", "limits", "CPU % of each node", "binary")
+				report("%5s %10s %12s %11s %7s %7s %8s %8s %8s %7s %9s %11s %12s %6s  %-16s %-18s %s\n",
+					"load", "capacity/s", "successful/s", "of capacity", "p50 ms", "p99 ms", "429s", "unsent", "timeouts", "errors",
+					"elections", "connections", "max probe ms", "steal", "limits", "CPU % of each node", "binary")
 				for text := range strings.SplitSeq(*loads, ",") {
 					load, err := strconv.ParseFloat(text, 64)
 					must(b, err)
@@ -159,8 +160,10 @@ func runPhase(c *cluster, g *generator, load, capacity float64) phase {
 	limits := c.metric(`cohort_http_concurrency_limit{class="students"}`) // the limits keep their last value after the load stops
 	goodput := float64(len(t.latencies)) / duration.Seconds()
 	elections := c.term() - term
-	report("%4gx %10.0f %12.0f %10.0f%% %7d %7d %8d %8d %8d %7d %9d %11d %12d %5.0f%%  %-16s %-18s %s\n", load, capacity, goodput, 100*goodput/capacity,
-		t.percentile(50).Milliseconds(), t.percentile(99).Milliseconds(), t.shed, t.unsent, t.timeouts, t.failed, elections, t.dialled.Load(),
+	report("%4gx %10.0f %12.0f %10.0f%% %7d %7d %8d %8d %8d %7d %9d %11d %12d %5.0f%%  %-16s %-18s %s\n",
+		load, capacity, goodput, 100*goodput/capacity,
+		t.percentile(50).Milliseconds(), t.percentile(99).Milliseconds(), t.shed, t.unsent, t.timeouts, t.failed,
+		elections, t.dialled.Load(),
 		(<-slowestProbe).Milliseconds(), 100*(stolenTime(b)-stolen).Seconds()/elapsed.Seconds(), fmt.Sprint(limits), fmt.Sprint(busy), c.program)
 	if elections > 0 {
 		b.Errorf("%gx: got %d elections, want none", load, elections)

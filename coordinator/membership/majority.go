@@ -87,6 +87,7 @@ func (n *Node) countCoordinators(ctx context.Context, ids []string, leader leade
 		followsOther := s.Leader != "" && s.Leader != n.ID
 		if followsOther && len(s.Peers) > 1 { // a coordinator that has lost its data may lead a cluster of its own
 			m.Excluded = true
+			m.OtherLeader = s.Leader
 		}
 		if s.DiskFull {
 			m.Full = append(m.Full, id)
@@ -130,8 +131,9 @@ type Majority struct {
 	Full   []string // IDs of the voters whose disk is full, which cannot store log entries
 	Others []string // IDs of the other responding voters
 	// Excluded means that the cluster may work without this coordinator: it is not a voter, or a voter follows another leader.
-	Excluded bool
-	Stall    error // why this coordinator commits nothing although it leads; nil otherwise
+	Excluded    bool
+	OtherLeader string // the leader that another voter follows; empty if none does
+	Stall       error  // why this coordinator commits nothing although it leads; nil otherwise
 }
 
 // HasQuorum reports whether enough voters respond and can write.
@@ -143,6 +145,9 @@ func (m Majority) Reason() string {
 	switch {
 	case m.Voters == 0:
 		return "no leader is known: this coordinator has not joined a cluster yet"
+	case m.OtherLeader != "":
+		return fmt.Sprintf("no leader is known: other coordinators follow %s, but this one does not yet; "+
+			"if this lasts, check its disk and its Raft port", m.OtherLeader)
 	case m.Up < needed:
 		return fmt.Sprintf("%d of %d coordinators up, %d needed", m.Up, m.Voters, needed)
 	}

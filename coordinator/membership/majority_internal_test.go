@@ -45,7 +45,7 @@ func TestCountCoordinators_ReportsElectedLeaderOnlyWithoutQuorum(t *testing.T) {
 		{name: "election", leader: leaderUnknown, want: &Majority{Up: 2, Voters: 3, Others: others}},
 		{
 			name: "other leader", leader: leaderUnknown, status: fixedStatus{Leader: "c3"},
-			want: &Majority{Up: 2, Voters: 3, Others: others, Excluded: true},
+			want: &Majority{Up: 2, Voters: 3, Others: others, Excluded: true, OtherLeader: "c3"},
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -76,7 +76,8 @@ var conditions = map[string]func(s *troubled) (end func()){
 	jobfile.WhenLinkBroken: func(s *troubled) func() {
 		s.startWorker("w2")
 		s.net.Mute("w1", "w2")
-		s.submit(strings.Replace(s.pipeline(simulate.Config{Students: 40, Skills: 3, Answers: 10, Seed: 1}, ""), "workers: 1", "workers: 2", 1))
+		job := s.pipeline(simulate.Config{Students: 40, Skills: 3, Answers: 10, Seed: 1}, "")
+		s.submit(strings.Replace(job, "workers: 1", "workers: 2", 1))
 		return func() { s.net.Heal("w1") }
 	},
 	jobfile.WhenNoWorkers: (*troubled).loseWorker,

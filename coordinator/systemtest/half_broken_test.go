@@ -36,8 +36,8 @@ func halfFaults() []halfFault {
 				return c.machines.healDisks
 			},
 			want: symptoms{
-				NotReady: all, RefuseWrites: all, RefuseTracking: all, RefusePredictions: followers, HasNoLeaderGauge: true,
-				Notices: []string{"quorum-lost"}, EverFaulty: all, DoctorSeesOutage: true, Blamed: followers,
+				NotReady: all, RefuseWrites: all, RefuseTracking: all, NotServing: followers, RefusePredictions: followers,
+				HasNoLeaderGauge: true, Notices: []string{"quorum-lost"}, EverFaulty: all, DoctorSeesOutage: true, Blamed: followers,
 			},
 		},
 		{
@@ -71,8 +71,8 @@ func halfFaults() []halfFault {
 				return c.machines.healDisks
 			},
 			want: symptoms{
-				NotReady: all, RefuseWrites: all, RefuseTracking: all, RefusePredictions: all, HasNoLeaderGauge: true, Notices: []string{"quorum-lost"},
-				EverFaulty: c1, DoctorSeesOutage: true, Blamed: all,
+				NotReady: all, RefuseWrites: all, RefuseTracking: all, RefusePredictions: all, HasNoLeaderGauge: true,
+				Notices: []string{"quorum-lost"}, EverFaulty: c1, DoctorSeesOutage: true, Blamed: all,
 			},
 		},
 		{

@@ -132,7 +132,7 @@ func TestRollback_ForLatencyRequiresFasterPreviousVersion(t *testing.T) {
 			{name: "both slow", strategy: "blue-green", slowVersions: []int{1, 2}, send: askNext},
 			{name: "new version slow", strategy: "canary", slowVersions: []int{2}, send: askNext, wantRollback: true},
 			{name: "new version slow", strategy: "blue-green", slowVersions: []int{2}, send: askNext, wantRollback: true},
-			{name: "new version slow on a follower", strategy: "blue-green", slowVersions: []int{2}, send: invokeOnFollower, wantRollback: true},
+			{name: "slow on a follower", strategy: "blue-green", slowVersions: []int{2}, send: invokeOnFollower, wantRollback: true},
 		} {
 			if d, _, _ := api.Deployment(t.Context(), "tutor", 0, 0); d.Share(2) > 0 {
 				if _, err := api.RollBackDeployment(t.Context(), "tutor", wire.TrafficRequest{}); err != nil {

@@ -34,7 +34,7 @@ const (
 func (s *Server) Follow(ctx context.Context, members map[string]string) error {
 	s.configMu.Lock()
 	defer s.configMu.Unlock()
-	if err := s.stopIfDiskFull(); err != nil {
+	if err := s.stopIfDiskFailed(); err != nil {
 		return err
 	}
 	if len(members) == 1 || s.route == nil {

@@ -4,7 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"os"
+	"slices"
+	"strings"
 	"syscall"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 
@@ -15,12 +19,15 @@ import (
 // restarted.
 const minFreeBytes = 32 << 20
 
-// stopIfDiskFull handles a NATS server that has hit a full disk, and will therefore never write again. While the disk
-// is still full, it returns an error. Once there is space, it stops the server, so that the caller can start a new one.
-// It does nothing for a healthy server.
-func (s *Server) stopIfDiskFull() error {
+// restartPause is the minimum time between two restarts, in case probeDisk misses a lasting fault.
+const restartPause = 30 * time.Second
+
+// stopIfDiskFailed handles a NATS server that has hit a full or faulty disk, and will therefore never write again. While the fault
+// lasts, it returns an error. Afterwards it stops the server, so that the caller can start a new one.
+// It does nothing for a healthy server. The caller holds configMu.
+func (s *Server) stopIfDiskFailed() error {
 	running := s.running()
-	if running == nil || (running.JetStreamEnabled() && !s.diskFull.Load()) {
+	if running == nil || (running.JetStreamEnabled() && !s.diskFailed.Load()) {
 		return nil
 	}
 	s.mu.Lock()
@@ -33,9 +40,27 @@ func (s *Server) stopIfDiskFull() error {
 	if room < minFreeBytes {
 		return fmt.Errorf("stream server: the disk of %s is full: %d MiB are free, %d are needed", s.c.Dir, room>>20, minFreeBytes>>20)
 	}
-	s.c.Logger.Warn("the stream's disk was full: restarting its server", "free_mib", room>>20)
+	if time.Since(s.restarted) < restartPause {
+		return fmt.Errorf("stream server: a write to %s has failed again", s.c.Dir)
+	}
+	if err := probeDisk(s.c.Dir); err != nil {
+		return fmt.Errorf("stream server: the disk is faulty: %w", err)
+	}
+	s.c.Logger.Warn("the stream's disk was full or faulty: restarting its server", "free_mib", room>>20)
+	s.restarted = time.Now()
 	s.stop()
 	return nil
+}
+
+// probeDisk writes and syncs a temporary file.
+func probeDisk(dir string) error {
+	const size = 64 << 10
+	f, err := os.CreateTemp(dir, ".probe-")
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(make([]byte, size))
+	return errors.Join(err, f.Sync(), f.Close(), os.Remove(f.Name()))
 }
 
 // streamSizes returns the maximum sizes in bytes of the shard stream, and of each of the two log streams. Together they use
@@ -73,4 +98,14 @@ func isDiskFull(args []any) bool {
 		}
 	}
 	return false
+}
+
+// isFatalWriteError reports whether a NATS log message says that an error of the disk has ended the writes of a stream or a Raft group.
+func isFatalWriteError(format string, args []any) bool {
+	isFromDisk := func(arg any) bool {
+		err, _ := arg.(error)
+		_, isErrno := errors.AsType[syscall.Errno](err)
+		return isErrno
+	}
+	return strings.Contains(strings.ToLower(format), "critical write error") && slices.ContainsFunc(args, isFromDisk)
 }

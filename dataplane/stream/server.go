@@ -41,16 +41,17 @@ type ServerConfig struct {
 // Server is an embedded NATS server with JetStream that runs standalone or as a member of a cluster. Connections
 // reconnect automatically when it switches between these modes. It is safe for concurrent use.
 type Server struct {
-	c        ServerConfig
-	route    *net.TCPAddr  // address of c.Routes, or nil
-	secret   string        // password of the system account, which is needed to remove members
-	moveTime time.Duration // tests shorten it
-	diskFull atomic.Bool   // the running server has found its disk full
+	c          ServerConfig
+	route      *net.TCPAddr  // address of c.Routes, or nil
+	secret     string        // password of the system account, which is needed to remove members
+	moveTime   time.Duration // tests shorten it
+	diskFailed atomic.Bool   // the running server has found its disk full or faulty
 
-	configMu    sync.Mutex        // held while the server is reconfigured; guards the next three fields; taken before mu
+	configMu    sync.Mutex        // held while the server is reconfigured; guards the next four fields; taken before mu
 	joined      bool              // the server is a member of a cluster, or was one when it stopped
 	routes      map[string]string // last known address of each member
 	movingSince time.Time         // see moveTime; zero unless a removal is waiting
+	restarted   time.Time         // when stopIfDiskFailed last stopped the server
 
 	mu       sync.Mutex     // guards the fields below; no other lock is taken while it is held
 	server   *server.Server // nil if no server is running
@@ -112,8 +113,8 @@ func (s *Server) options(dir string) *server.Options {
 
 // start starts a server with the options o, and with a client listener if one is configured.
 func (s *Server) start(o *server.Options) error {
-	s.diskFull.Store(false)
-	running, err := startServer(s.withListener(o), debugLogger{s.c.Logger, &s.diskFull})
+	s.diskFailed.Store(false)
+	running, err := startServer(s.withListener(o), debugLogger{s.c.Logger, &s.diskFailed})
 	if err != nil {
 		return err
 	}
@@ -250,10 +251,10 @@ func (s *Server) Close() {
 }
 
 // debugLogger is the NATS server's logger. It logs everything at debug level, because the server's warnings concern
-// settings that this package chose deliberately. It also sets diskFull when it sees a disk-full error.
+// settings that this package chose deliberately. It also sets diskFailed when it sees an error that ends NATS's writes.
 type debugLogger struct {
-	log      *slog.Logger
-	diskFull *atomic.Bool
+	log        *slog.Logger
+	diskFailed *atomic.Bool
 }
 
 func (q debugLogger) debug(format string, v []any) {
@@ -267,8 +268,8 @@ func (q debugLogger) Debugf(format string, v ...any)  { q.debug(format, v) }
 func (q debugLogger) Tracef(format string, v ...any)  { q.debug(format, v) }
 
 func (q debugLogger) Errorf(format string, v ...any) {
-	if isDiskFull(v) {
-		q.diskFull.Store(true)
+	if isDiskFull(v) || isFatalWriteError(format, v) {
+		q.diskFailed.Store(true)
 	}
 	q.debug(format, v)
 }

@@ -23,7 +23,7 @@ func (a *api) probeRoutes() []route.Route {
 			"Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up, can write to its disk, and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason"),
 		route.Anywhere("GET /serving", route.Anyone, route.NoBody(a.getServing),
 			"Load balancer probe: check that this coordinator has caught up since its start and is not shutting down, "+
-				"and that no stalled disk blocks its predictions while another coordinator is healthy. It needs no quorum"),
+				"and that no disk fault blocks its predictions while another coordinator is healthy. It needs no quorum"),
 		route.Anywhere("GET /v1/status", route.Known, readHandler(a, a.getStatus), "Get the status of the responding coordinator and the current leader"),
 	}
 }
@@ -73,7 +73,7 @@ const (
 
 // checkDisk fails while this node cannot write.
 func (a *api) checkDisk() error {
-	fault := cmp.Or(a.Disk.Fault(), a.Audit.Stall()) // check these first, because DiskFull can block on a stalled disk
+	fault := cmp.Or(a.Disk.Fault(), a.Audit.Fault()) // check these first, because DiskFull can block on a stalled disk
 	if (fault == nil || errors.Is(fault, syscall.ENOSPC)) && a.Local.DiskFull() {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
 	}
@@ -86,8 +86,8 @@ func (a *api) checkDisk() error {
 // getServing reports whether a load balancer should send requests to this node. Once the node has caught up, the result
 // does not depend on a leader, because predictions need no quorum.
 //
-// A stalled audit trail blocks predictions. That fails the probe only if another coordinator can take them, because equal
-// disks often stall together.
+// A stalled or failing audit trail blocks predictions. That fails the probe only if another coordinator can take them,
+// because equal disks often fail together.
 //
 // A rebuild of the attempt index does not affect the result either. Followers forward student requests to the leader
 // anyway, and after a restore all nodes rebuild at once, which would leave the load balancer without a target.
@@ -95,7 +95,7 @@ func (a *api) getServing(r *http.Request) (wire.ServingReply, error) {
 	if a.Local.Stopping() {
 		return wire.ServingReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " is shutting down"}
 	}
-	if err := a.Audit.Stall(); err != nil && a.Local.HasHealthyPeer(r.Context()) {
+	if err := a.Audit.Fault(); err != nil && a.Local.HasHealthyPeer(r.Context()) {
 		return wire.ServingReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf("coordinator %s cannot serve: %v", a.ID, err)}
 	}
 	if !a.hasServed.Load() {
@@ -171,6 +171,6 @@ func (a *api) getStatus(_ *http.Request, v *state.View) (wire.StatusReply, error
 	}
 	return wire.StatusReply{
 		Node: a.ID, Leader: id, Peers: peers, Index: v.Index(), Level: v.Level(), Version: a.Version,
-		DiskFull: a.Local.DiskFull(), DiskSlow: a.Disk.IsSlow() || a.Audit.Stall() != nil, RebuildingIndex: a.Local.CheckIndex() != nil,
+		DiskFull: a.Local.DiskFull(), DiskSlow: a.Disk.IsSlow() || a.Audit.Fault() != nil, RebuildingIndex: a.Local.CheckIndex() != nil,
 	}, nil
 }

@@ -33,6 +33,7 @@ func TestReady_ReportsWhetherClusterAcceptsWrites(t *testing.T) {
 		{"an election", leaderless{}, &membership.Majority{Up: 2, Voters: 3}, http.StatusServiceUnavailable, "an election is in progress, and 2 of 3 coordinators are up"},
 		{"full disks", leaderless{}, &membership.Majority{Up: 3, Voters: 3, Full: []string{"c1", "c3"}}, http.StatusServiceUnavailable, "the disk of c1, c3 is full"},
 		{"one full disk", leaderless{}, &membership.Majority{Up: 3, Voters: 3, Full: []string{"c1"}}, http.StatusServiceUnavailable, "election is in progress"},
+		{"a missed leader", leaderless{}, &membership.Majority{Up: 3, Voters: 3, OtherLeader: "c2"}, http.StatusServiceUnavailable, "follow c2"},
 		{"a coordinator that joins", leaderless{}, &membership.Majority{}, http.StatusServiceUnavailable, "has not joined a cluster yet"},
 	} {
 		a := newAPI(Deps{

@@ -105,7 +105,7 @@ func (f commitFacts) stallReason(t Timings) error {
 	case f.waited <= t.Stall():
 		return nil
 	case f.diskFault != nil && f.waited > t.Stall()+handOverTime:
-		return fmt.Errorf("%w: its own disk is faulty: %v", ErrStalled, f.diskFault) //nolint:errorlint // callers must not take the disk for theirs
+		return fmt.Errorf("%w: its own disk is faulty: %w", ErrStalled, f.diskFault)
 	case f.voters-len(f.behind) <= f.voters/2:
 		return fmt.Errorf("%w: its log entries are not being stored by %s: check the disks and the network",
 			ErrStalled, strings.Join(f.behind, ", "))

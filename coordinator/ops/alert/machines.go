@@ -36,7 +36,7 @@ func findLostCoordinators(in Input, add func(string, problem)) {
 		}
 		if c.Alive {
 			p.text = fmt.Sprintf("coordinator %s is running, but %s: %s", c.ID, c.Fault, count)
-			p.todo = "Check its disk, and that the other coordinators can reach its Raft port. \"cohort doctor\" checks both"
+			p.todo = "Check its disk, and that the other coordinators can reach its Raft port"
 		}
 		add(jobfile.WhenCoordinatorLost, p)
 	}

@@ -29,7 +29,7 @@ func findBrokenLinks(nodes []*wire.Node, add func(string, problem)) {
 		if link.IsMutual {
 			text = fmt.Sprintf("workers %s and %s cannot connect to each other", link.From, link.To)
 		}
-		first, second := min(link.From, link.To), max(link.From, link.To) // the key and the label stay when the second direction is reported
+		first, second := min(link.From, link.To), max(link.From, link.To) // independent of the direction, which may change
 		add(jobfile.WhenLinkBroken, problem{
 			key: first + " " + second, labels: map[string]string{"worker": first}, text: text,
 			todo: "No stage uses such workers together. Open their listen ports to each other, and check their advertise addresses",

@@ -26,11 +26,15 @@ func (l *Log) Append(lines ...wire.AuditLine) error {
 // appendAndUnlock is like Append for a caller that holds mu.
 func (l *Log) appendAndUnlock(lines []wire.AuditLine) error {
 	err := l.append(lines)
-	l.mu.Unlock()
-	if err != nil {
-		err = fmt.Errorf("append to audit trail: %w", err)
-		l.reportFailure(err)
+	if err == nil {
+		l.failure.Store(nil)
+		l.mu.Unlock()
+		return nil
 	}
+	err = fmt.Errorf("append to audit trail: %w", err)
+	l.failure.Store(&err)
+	l.mu.Unlock()
+	l.reportFailure(err)
 	return err
 }
 

@@ -46,6 +46,7 @@ type Log struct {
 
 	unreadable atomic.Pointer[[]string]  // see UnreadableFiles
 	warned     atomic.Pointer[time.Time] // when a failure was last logged
+	failure    atomic.Pointer[error]     // of the latest append; nil if it succeeded
 
 	mu       diskLock  // guards the fields below
 	file     *os.File  // newest file; nil if none exists yet or it could not be opened
@@ -118,6 +119,7 @@ func (l *Log) syncRegularly(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
+		l.retryAfterFailure()
 		l.endRefusalPeriods(time.Now().Add(-refusalPeriod))
 		if err := l.sync(); err != nil {
 			l.reportFailure(err)

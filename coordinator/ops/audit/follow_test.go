@@ -211,10 +211,9 @@ func TestFullDisk_RejectsStudentReadsAndRecordsWritesLater(t *testing.T) {
 	if err := os.Remove(obstacle); err != nil {
 		t.Fatal(err)
 	}
-	lines := awaitLines(t, l, 2)
-	if lines[1].On != "j" {
-		t.Errorf("got %+v", lines)
-	}
+	poll.Until(t, "the line of the write", func() bool { // the line of a retry may precede it
+		return slices.ContainsFunc(readAll(t, l, audit.Query{}), func(line wire.AuditLine) bool { return line.On == "j" })
+	})
 	if err := l.Request(ctx, "GET", "/v1/x", []string{"bob"}, 200); err != nil {
 		t.Error(err)
 	}

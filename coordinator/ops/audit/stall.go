@@ -38,16 +38,35 @@ func (d *diskLock) Unlock() {
 	<-d.turn
 }
 
-// Stall returns an error while a write to the trail has lasted for longer than the stall time. It never waits for the disk,
-// and may be called on a nil Log.
+// Stall returns an error while a write to the trail has lasted for longer than the stall time. It never waits for the disk.
 func (l *Log) Stall() error {
-	if l == nil || l.StallTime == 0 {
+	if l.StallTime == 0 {
 		return nil
 	}
 	if since := l.mu.since.Load(); since != nil && time.Since(*since) >= l.StallTime {
 		return fmt.Errorf("a write to the audit trail has stalled for more than %v", l.StallTime)
 	}
 	return nil
+}
+
+// Fault returns an error while the trail has stalled, or its latest append has failed. Requests for student data are then
+// rejected. It never waits for the disk, and may be called on a nil Log.
+func (l *Log) Fault() error {
+	if l == nil {
+		return nil
+	}
+	if err := l.failure.Load(); err != nil {
+		return *err
+	}
+	return l.Stall()
+}
+
+// retryAfterFailure appends a line without content if the latest append has failed. A load balancer sends no requests while
+// Fault returns an error, so nothing else might show that the disk has recovered.
+func (l *Log) retryAfterFailure() {
+	if l.failure.Load() != nil {
+		_ = l.Append(wire.AuditLine{Kind: wire.AuditPosition, Time: time.Now().UnixMilli()}) // Fault reports the error
+	}
 }
 
 // refuseIfStalled returns the result of Stall as an error for a client.

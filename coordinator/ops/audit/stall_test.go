@@ -1,10 +1,12 @@
 package audit_test
 
 import (
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -92,5 +94,27 @@ func TestRecord_WaitsForSlowDisk(t *testing.T) {
 		disk.Delay(slow, slow)
 		expectResponse(t, l, false, http.StatusOK, slow)
 		expectResponse(t, l, false, http.StatusOK, slow)
+	})
+}
+
+func TestFault_LastsUntilARetrySucceeds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, disk := openOnDisk(t)
+		disk.Fail(syscall.EIO)
+		expectResponse(t, l, false, http.StatusServiceUnavailable, 0)
+		l.RetryAfterFailure()
+		if err := l.Fault(); !errors.Is(err, syscall.EIO) {
+			t.Errorf("Fault() = %v, want the disk's error", err)
+		}
+		disk.Heal()
+		l.RetryAfterFailure()
+		l.RetryAfterFailure()
+		if err := l.Fault(); err != nil {
+			t.Errorf("Fault() = %v after the repair, want nil", err)
+		}
+		if got := l.Head().Seq; got != 1 {
+			t.Errorf("the trail has %d lines, want one from the first retry", got)
+		}
 	})
 }

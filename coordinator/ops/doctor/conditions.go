@@ -30,7 +30,8 @@ func checkConditions(conditions []wire.AlertCondition, err error) []Finding {
 		list = append(list, Finding{"alerts", "ok", fmt.Sprintf("none of the %d alert conditions holds", len(conditions))})
 	}
 	if len(unwatched) > 0 {
-		list = append(list, Finding{"rules", "warn", "no alert rule watches " + strings.Join(unwatched, ", ") + ": set alerts.keep_defaults: true"})
+		detail := "no alert rule watches " + strings.Join(unwatched, ", ") + ": set alerts.keep_defaults: true"
+		list = append(list, Finding{"rules", "warn", detail})
 	}
 	return list
 }

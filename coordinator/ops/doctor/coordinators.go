@@ -78,10 +78,12 @@ func checkCoordinators(all []checkup) []Finding {
 			ports = append(ports, u.id+" cannot reach "+port)
 		}
 		if !u.Stream {
-			streams = append(streams, u.id+" is waiting for the other coordinators: job logs are delayed, and shards are read from the lake")
+			streams = append(streams,
+				u.id+" is waiting for its disk or the other coordinators: job logs are delayed, and shards are read from the lake")
 		}
 		if u.Founds {
-			founders = append(founders, "the configuration file of "+u.id+" has no join addresses: if it loses its disk, it will bootstrap a separate cluster")
+			founders = append(founders,
+				"the configuration file of "+u.id+" has no join addresses: if it loses its disk, it will bootstrap a separate cluster")
 		}
 	}
 	if len(lost) == len(all) { // no coordinator responded, so there is nothing else to check

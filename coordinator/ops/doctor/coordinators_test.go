@@ -20,7 +20,8 @@ func TestCheckCoordinators_DoesNotPassWithoutData(t *testing.T) {
 func TestCheckDisks_FailsWithoutWritableQuorum(t *testing.T) {
 	t.Parallel()
 	const size, plenty, little = 100 << 30, 50 << 30, 1 << 20
-	for want, free := range map[string][]int64{"ok": {plenty, plenty, plenty}, "warn": {plenty, little, plenty}, "bad": {plenty, little, 0}} {
+	cases := map[string][]int64{"ok": {plenty, plenty, plenty}, "warn": {plenty, little, plenty}, "bad": {plenty, little, 0}}
+	for want, free := range cases {
 		var all []checkup
 		for k, bytes := range free {
 			all = append(all, checkup{id: fmt.Sprint("c", k+1), Checkup: wire.Checkup{Disk: size, DiskFree: bytes}})

@@ -44,7 +44,7 @@ func TestCheck_NamesOnlyTheBrokenCoordinators(t *testing.T) {
 			name: "no leader",
 			changes: map[string]any{
 				"/v1/nodes":                   &wire.Error{Code: wire.CodeNoLeader, Message: "1 of 2 coordinators up"},
-				"/v1/coordinators/c2/checkup": &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator c2 does not respond to coordinator c1"},
+				"/v1/coordinators/c2/checkup": &wire.Error{Code: wire.CodeNoLeader, Message: "c2 does not respond to c1"},
 			},
 			wantOutage: "1 of 2 coordinators up", want: map[string]string{"coordinators": "c2 does not respond"},
 		},

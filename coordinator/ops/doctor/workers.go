@@ -13,7 +13,8 @@ func checkWorkers(nodes []wire.NodeView) []Finding {
 		return nil
 	}
 	if !slices.ContainsFunc(nodes, func(n wire.NodeView) bool { return n.Status != wire.NodeDown }) {
-		return []Finding{{"workers", "bad", `all workers are down, so nothing trains or serves: start a worker, and see "cohort node list"`}}
+		const detail = `all workers are down, so nothing trains or serves: start a worker, and see "cohort node list"`
+		return []Finding{{"workers", "bad", detail}}
 	}
 	var faults []string
 	for _, n := range nodes {

@@ -1,0 +1,40 @@
+package stream
+
+import (
+	"io"
+	"io/fs"
+	"log/slog"
+	"syscall"
+	"testing"
+)
+
+func TestFollow_RestartsServerOnceAfterFatalWriteError(t *testing.T) {
+	t.Parallel()
+	log := slog.New(slog.DiscardHandler)
+	s, err := StartServer(t.Context(), ServerConfig{Dir: t.TempDir(), Logger: log})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	diskError := &fs.PathError{Op: "write", Path: "1.blk", Err: syscall.EIO}
+	for _, step := range []struct {
+		name, format           string
+		err                    error
+		wantRestart, wantReady bool
+	}{
+		{name: "passing error", format: "Error reading: %v", err: diskError, wantReady: true},
+		{name: "error that is not the disk's", format: "Critical write error: %v", err: io.ErrUnexpectedEOF, wantReady: true},
+		{name: "faulty disk", format: "RAFT [a - b] Critical write error: %v", err: diskError, wantRestart: true, wantReady: true},
+		{name: "lasting fault", format: "Critical write error: %v", err: diskError},
+	} {
+		before := s.running()
+		debugLogger{log, &s.diskFailed}.Errorf(step.format, step.err)
+		err := s.Follow(t.Context(), map[string]string{s.c.Name: ""})
+		if got := s.running() != before; got != step.wantRestart {
+			t.Errorf("%s: restarted = %t, want %t (error: %v)", step.name, got, step.wantRestart, err)
+		}
+		if got := s.Ready(); got != step.wantReady {
+			t.Errorf("%s: Ready() = %t, want %t (error: %v)", step.name, got, step.wantReady, err)
+		}
+	}
+}
