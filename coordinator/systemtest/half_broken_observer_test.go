@@ -233,11 +233,11 @@ func (c *observedCluster) observeCoordinator(id string, s *symptoms) {
 		refusers           *[]string
 	}{
 		{http.MethodGet, "/ready", "", &s.NotReady},
-		{http.MethodGet, "/serving", "", &s.NotServing},
 		{http.MethodGet, "/v1/jobs", "", &s.RefuseReads},
 		{http.MethodPost, "/api/2.0/mlflow/experiments/search", `{"max_results": 1}`, &s.RefuseSearches},
 		{http.MethodPost, "/api/2.0/mlflow/experiments/create", fmt.Sprintf(`{"name": "e%d"}`, c.attempts.Add(1)), &s.RefuseTracking},
 		{http.MethodPost, "/invocations", `{"instances": []}`, &s.RefusePredictions}, // audited even without a model
+		{http.MethodGet, "/serving", "", &s.NotServing},                              // an idle audit trail notices its fault at the first request
 	} {
 		status, _ := c.send(id, r.method, r.path, r.body)
 		note(status, r.refusers)
