@@ -237,7 +237,7 @@ func (c *observedCluster) observeCoordinator(id string, s *symptoms) {
 		{http.MethodPost, "/api/2.0/mlflow/experiments/search", `{"max_results": 1}`, &s.RefuseSearches},
 		{http.MethodPost, "/api/2.0/mlflow/experiments/create", fmt.Sprintf(`{"name": "e%d"}`, c.attempts.Add(1)), &s.RefuseTracking},
 		{http.MethodPost, "/invocations", `{"instances": []}`, &s.RefusePredictions}, // audited even without a model
-		{http.MethodGet, "/serving", "", &s.NotServing},                              // an idle audit trail notices its fault at the first request
+		{http.MethodGet, "/serving", "", &s.NotServing},                              // an idle trail has not failed yet
 	} {
 		status, _ := c.send(id, r.method, r.path, r.body)
 		note(status, r.refusers)
