@@ -64,7 +64,7 @@ func (g *Gateway) sampleOf(name string) *latencySample {
 
 // keepIfSlow keeps a request to version v for repetition, if v is the candidate and the request has exceeded the threshold.
 func (s *latencySample) keepIfSlow(v int, took time.Duration, repeat prepareFunc) {
-	if v != s.Candidate || milliseconds(took) <= s.P99MS {
+	if v != s.Candidate || toMilliseconds(took) <= s.P99MS {
 		return
 	}
 	s.mu.Lock()
@@ -158,9 +158,9 @@ func (g *Gateway) measurePair(ctx context.Context, m *model, request prepareFunc
 	if err != nil {
 		return pair, err
 	}
-	pair.CandidateMS = milliseconds(candidateTook)
-	pair.QueuedMS = milliseconds(queued)
-	pair.BaselineMS = milliseconds(max(baselineTook, time.Microsecond)) // 0 would mean a failure
+	pair.CandidateMS = toMilliseconds(candidateTook)
+	pair.QueuedMS = toMilliseconds(queued)
+	pair.BaselineMS = toMilliseconds(max(baselineTook, time.Microsecond)) // 0 would mean a failure
 	return pair, nil
 }
 
@@ -204,4 +204,4 @@ func sendRepetition(ctx context.Context, send sendRequest) (queued time.Duration
 	return time.Duration(micros) * time.Microsecond, nil
 }
 
-func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+func toMilliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
