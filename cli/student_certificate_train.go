@@ -62,7 +62,7 @@ func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate,
 		all = append(all, t)
 	}
 	if len(all) == 0 {
-		p.inform("no production model was trained on the student, so there is nothing to retrain")
+		p.inform("the certificate describes no production version, so there is nothing to retrain")
 	}
 	return all, differs, nil
 }

@@ -8,8 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"cohort/dataplane/featurelevel"
 )
@@ -29,7 +27,8 @@ type ErasureCertificate struct {
 	Requested     int64    `json:"requested_ms"`
 	Erased        int64    `json:"erased_ms"`
 	Signed        int64    `json:"signed_ms,omitempty"` // the time for which the versions and nodes are described
-	// Models lists the models with a version that was, or may have been, trained on the student's data.
+	// Models lists the models with a version that was, or may have been, trained on the student's data. It omits versions whose
+	// weights were deleted before the erasure.
 	Models []CleanedModel `json:"models"`
 	// Unsearched lists files that clients uploaded. It is unknown whether they contain the student's data.
 	Unsearched []UnsearchedFiles `json:"unsearched,omitempty"`
@@ -155,81 +154,3 @@ func (s *SignedErasure) Open(public []byte) (c ErasureCertificate, err error) {
 
 // IsOf reports whether the certificate is about the student with the given unmasked id.
 func (c *ErasureCertificate) IsOf(student string) bool { return HashStudent(c.Salt, student) == c.ID }
-
-// Describe returns the certificate's content in plain words.
-func (c *ErasureCertificate) Describe() string {
-	day := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
-	var b strings.Builder
-	fmt.Fprintf(&b, "Erasure of the student with this id was requested on %s.", day(c.Requested))
-	fmt.Fprintf(&b, " Since %s, none of the data that the cluster uses contains anything about the student", day(c.Erased))
-	if len(c.Kept)+len(c.Unsearched) > 0 {
-		b.WriteString(", except possibly the files that this certificate lists")
-	}
-	b.WriteString(".")
-	switch {
-	case len(c.Models) > 0:
-	case len(c.Unsearched) > 0 || c.MLflowUnsearched:
-		b.WriteString(" No model that the cluster trained was trained on the student's data.")
-	default:
-		b.WriteString(" No model was trained on the student's data.")
-	}
-	for _, m := range c.Models {
-		var deleted, same []string
-		for _, version := range m.Forgotten {
-			ref := fmt.Sprintf("%s@%d", m.Model, version.Version)
-			if version.SameAs != 0 || (m.Current != nil && version.WeightsHash == m.Current.WeightsHash) {
-				same = append(same, ref)
-			} else {
-				deleted = append(deleted, ref)
-			}
-		}
-		if len(deleted) > 0 {
-			fmt.Fprintf(&b, " The weights of %s, which were or may have been trained on the student's data, have been deleted.", strings.Join(deleted, ", "))
-		}
-		if len(same) > 0 {
-			// Such a version may still have depended on the student, because the hash omits item corrections and mastery thresholds.
-			fmt.Fprintf(&b, " %s can no longer be used, although retraining without the student produced the same weights.",
-				strings.Join(same, ", "))
-		}
-		if m.Current != nil {
-			fmt.Fprintf(&b, " %s@%d is in production and was trained without the student.", m.Model, m.Current.Version)
-		}
-		if m.Current != nil && m.Current.OthersErased > 0 {
-			b.WriteString(" Reproducing its weights needs the answers of other students who were erased after its training.")
-		}
-	}
-	b.WriteString(describeUnsearched(c.Unsearched))
-	if len(c.Exports) > 0 {
-		fmt.Fprintf(&b, " Exported files that may contain the student, and that the cluster cannot erase (listed as exports): %d.",
-			countExports(c.Exports))
-	}
-	if len(c.Lost) > 0 {
-		fmt.Fprintf(&b, " Lost files that could not be searched (listed as lost): %d.", len(c.Lost))
-	}
-	b.WriteString(c.describeRemains())
-	b.WriteString(" This certificate covers only this id." +
-		" Older copies of the student's answers under a former id, for example from before accounts were merged, need their own erasure.")
-	if c.MLflowUnsearched {
-		b.WriteString(" The runs and artifacts of MLflow's clients could not be searched, and are still stored." +
-			" The cluster does not serve them until their journal is restored and the student is erased from it.")
-	}
-	return b.String()
-}
-
-func describeUnsearched(all []UnsearchedFiles) (text string) {
-	files := 0
-	learned := []string{}
-	for _, u := range all {
-		files += u.Files
-		if u.Learned {
-			learned = append(learned, u.Location)
-		}
-	}
-	if files > 0 {
-		text = fmt.Sprintf(" Files uploaded by clients that could not be searched (listed as unsearched): %d.", files)
-	}
-	if len(learned) > 0 {
-		text += fmt.Sprintf(" The files in %s come from runs that read data of an erased student. They remain until their registered versions are deleted.", strings.Join(learned, ", "))
-	}
-	return text
-}

@@ -1,10 +1,5 @@
 package wire
 
-import (
-	"fmt"
-	"strings"
-)
-
 // ErasureRemains lists the places in the cluster that may still contain a student when the certificate is signed.
 type ErasureRemains struct {
 	// Kept lists the files of jobs that an erasure does not change.
@@ -19,18 +14,4 @@ type KeptFiles struct {
 	Job string `json:"job"`
 	// Files has entries such as "data.lookup.file", "tidy: input export.csv" and "tidy: output events.csv". tidy is a stage.
 	Files []string `json:"files"`
-}
-
-// describeRemains returns the sentences for a certificate's statement, each with a leading space.
-func (r *ErasureRemains) describeRemains() string {
-	var b strings.Builder
-	if len(r.Kept) > 0 {
-		fmt.Fprintf(&b, " Jobs with files that may contain the student, and that stay until the jobs are deleted (listed as kept): %d.",
-			len(r.Kept))
-	}
-	if len(r.UncleanNodes) > 0 {
-		fmt.Fprintf(&b, " Nodes that had yet to remove unused copies from their disks (listed as unclean_nodes): %d.",
-			len(r.UncleanNodes)+r.MoreUncleanNodes)
-	}
-	return b.String()
 }

@@ -22,6 +22,31 @@ func TestErasureCertificate_DoesNotListSharedWeightsAsDeleted(t *testing.T) {
 	}
 }
 
+func TestErasureCertificate_ClaimsOnlyWhatTheClusterFound(t *testing.T) {
+	t.Parallel()
+	const exception = "except from the files that this certificate lists"
+	trained := []wire.CleanedModel{{Model: "tutor", Forgotten: []wire.ForgottenVersion{{Version: 2}}}}
+	for _, test := range []struct {
+		name        string
+		certificate wire.ErasureCertificate
+		want        string
+	}{
+		{name: "no models", want: "Among the model weights that it holds, the cluster found none"},
+		{name: "earlier erasure", certificate: wire.ErasureCertificate{Models: trained}, want: "whose weights were deleted earlier"},
+		{name: "restore", want: "exports that a restored cluster does not know"},
+		{name: "copies elsewhere", want: "does not cover backups"},
+		{name: "nothing listed", want: "from the data that it uses."},
+		{name: "lost file", certificate: wire.ErasureCertificate{Lost: make([]wire.LostFile, 1)}, want: exception},
+		{name: "lost journal", certificate: wire.ErasureCertificate{MLflowUnsearched: true}, want: exception},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			if got := test.certificate.Describe(); !strings.Contains(got, test.want) {
+				t.Errorf("statement = %q, want it to contain %q", got, test.want)
+			}
+		})
+	}
+}
+
 func TestErasureCertificate_SaysThatFormerIDsNeedTheirOwnErasure(t *testing.T) {
 	t.Parallel()
 	var c wire.ErasureCertificate
