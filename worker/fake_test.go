@@ -264,7 +264,7 @@ func (c *cluster) Deployment(context.Context, string, uint64, time.Duration) (wi
 	}, c.promoted.Index, nil
 }
 
-func (c *cluster) Forgotten(context.Context) (wire.ForgottenReply, error) {
+func (c *cluster) ForgottenIfChanged(context.Context, string) (wire.ForgottenReply, error) {
 	return wire.ForgottenReply{}, nil
 }
 

@@ -44,7 +44,7 @@ type Coordinator interface {
 	StartDeployment(ctx context.Context, model string, r wire.DeployRequest) (wire.Outcome, error)
 	Deployment(ctx context.Context, model string, index uint64, wait time.Duration) (wire.DeploymentView, uint64, error)
 	SealAttempts(ctx context.Context, after uint64) ([]wire.AttemptSegment, error)
-	Forgotten(ctx context.Context) (wire.ForgottenReply, error)
+	ForgottenIfChanged(ctx context.Context, digest string) (wire.ForgottenReply, error)
 	Progress(ctx context.Context, p wire.Progress) error
 	RequestRound(ctx context.Context, r wire.RoundRequest) error
 	Drain(ctx context.Context, node string) error
@@ -83,6 +83,8 @@ type Config struct {
 	Cores *cores.Pool
 	// Meter measures the tasks. The workers of a process share one meter. The default reports only estimates.
 	Meter *usage.Meter
+	// Erased caches the erased students. The workers of a process share one cache. The default is a new cache.
+	Erased *ErasedStudents
 	// MemoryLimitMB is the configured memory limit of the whole process, or 0. The health check applies it in addition to
 	// the limits of the operating system.
 	MemoryLimitMB int64
@@ -177,6 +179,9 @@ func (c *Config) fillDefaults() {
 	machine := device.Inventory()
 	if c.Resources.Cores <= 0 {
 		c.Resources.Cores = machine.Cores
+	}
+	if c.Erased == nil {
+		c.Erased = NewErasedStudents()
 	}
 	if c.Meter == nil {
 		c.Meter = usage.NewSharedMeter()

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/stream"
+	"cohort/worker"
 	"cohort/worker/cores"
 	"cohort/worker/device"
 	"cohort/worker/usage"
@@ -141,6 +142,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 	workersBytes := usableMemory(0) * (100 - coordinatorMemoryPercent) / 100
 	group := rand.Text()
 	sharedMeter := usage.NewSharedMeter()
+	sharedErased := worker.NewErasedStudents()
 	sharedCores := cores.NewPool(cmp.Or(conf.Cores*conf.Workers, runtime.GOMAXPROCS(0)))
 	for k := range conf.Workers {
 		if err := ctx.Err(); err != nil {
@@ -156,7 +158,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 			ID: id, DataDir: filepath.Join(conf.DataDir, id), Coordinators: []string{c.URL()}, Listen: "127.0.0.1:0", TLS: protected,
 			Cores: coresOf(conf, k), MemoryMB: max(1, have.MemoryMB/int64(conf.Workers)), Kernels: conf.Kernels,
 			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn,
-			group: group, sharedCores: sharedCores, sharedMeter: sharedMeter,
+			group: group, sharedCores: sharedCores, sharedMeter: sharedMeter, sharedErased: sharedErased,
 			budgetBytes: workersBytes / int64(conf.Workers),
 		})
 		if err != nil {

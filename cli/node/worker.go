@@ -47,12 +47,13 @@ type Worker struct {
 	Metrics      string   // HOST:PORT of /metrics; empty disables the endpoint
 	Version      string
 	Logger       *slog.Logger
-	AtRest       atrest.Setting // encryption of DataDir
-	stream       *stream.Conn   // connection to a coordinator in the same process
-	group        string         // set if the worker shares its process; see wire.Node.Group
-	sharedCores  *cores.Pool    // set together with group
-	sharedMeter  *usage.Meter   // set together with group
-	budgetBytes  int64          // set together with group
+	AtRest       atrest.Setting         // encryption of DataDir
+	stream       *stream.Conn           // connection to a coordinator in the same process
+	group        string                 // set if the worker shares its process; see wire.Node.Group
+	sharedCores  *cores.Pool            // set together with group
+	sharedMeter  *usage.Meter           // set together with group
+	sharedErased *worker.ErasedStudents // set together with group
+	budgetBytes  int64                  // set together with group
 	protection   protection
 	route        route
 	known        *knownCoordinators
@@ -128,6 +129,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		Group:            c.group,
 		Cores:            c.sharedCores,
 		Meter:            cmp.Or(c.sharedMeter, usage.NewMeter()),
+		Erased:           c.sharedErased,
 		MemoryLimitMB:    c.processLimitMB(),
 		BudgetBytes:      cmp.Or(c.budgetBytes, usableMemory(c.MemoryMB)),
 		SetCoordinators: func(addrs []string) {

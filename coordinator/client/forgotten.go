@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 
 	"cohort/coordinator/wire"
 )
@@ -23,7 +24,17 @@ func (c *Client) ForgetStudents(ctx context.Context, q wire.ForgetStudentsReques
 // Forgotten lists the erased students and the erasure work that remains. The reply is empty if the leader's release
 // does not support erasure.
 func (c *Client) Forgotten(ctx context.Context) (r wire.ForgottenReply, err error) {
-	_, err = c.do(ctx, http.MethodGet, "/v1/forgotten", nil, &r)
+	return c.getForgotten(ctx, "/v1/forgotten")
+}
+
+// ForgottenIfChanged lists only the erased students and their digest. If the reply's Digest is not empty and equals the
+// digest argument, the students have not changed, and are omitted.
+func (c *Client) ForgottenIfChanged(ctx context.Context, digest string) (wire.ForgottenReply, error) {
+	return c.getForgotten(ctx, "/v1/forgotten?digest="+url.QueryEscape(digest))
+}
+
+func (c *Client) getForgotten(ctx context.Context, path string) (r wire.ForgottenReply, err error) {
+	_, err = c.do(ctx, http.MethodGet, path, nil, &r)
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeNotFound {
 		return wire.ForgottenReply{}, nil
 	}

@@ -47,6 +47,8 @@ type FoundStudent struct {
 // ForgottenReply lists the erased students and the erasure work that remains.
 type ForgottenReply struct {
 	Students []*ForgottenStudent `json:"students"`
+	// Digest identifies the set of erased students. It is set only if the request has the parameter digest.
+	Digest string `json:"digest,omitempty"`
 	// Waiting lists unfinished jobs that read the students' data. That data is erased after the jobs end.
 	Waiting []string `json:"waiting"`
 	// Disks lists the coordinators and running workers whose disks may still hold the students' data.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"sync"
 
 	"cohort/dataplane"
 	"cohort/dataplane/decision"
@@ -52,7 +51,6 @@ type updatedPart struct {
 
 // newUpdatePass returns the pass that computes an updateRequest.
 func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
-	erased := &erasedStudents{load: env.Forgotten}
 	compute := func(ctx context.Context, q *updateRequest, k int) (p updatedPart, err error) {
 		converter := &storedConverter{mask: q.Stored.Mask}
 		edit := func(records []dataplane.Event) []dataplane.Event {
@@ -62,10 +60,12 @@ func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
 		}
 		if q.Rules != nil {
 			converter.rules = *q.Rules
-			if converter.erased, err = erased.get(ctx); err != nil {
+			edit = converter.convert
+		}
+		if q.Rules != nil && env.Forgotten != nil {
+			if converter.erased, err = env.Forgotten(ctx); err != nil {
 				return p, err
 			}
-			edit = converter.convert
 		}
 		updated, err := q.added.UpdatePart(ctx, env.Blobs, k, lake.PartUpdate{Stored: q.Stored, Edit: edit, Layout: q.Layout})
 		if err != nil {
@@ -78,27 +78,6 @@ func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
 	return &team.Pass[updateRequest, updatedPart]{
 		Env: env, Name: "writing the dataset", BytesPerEvent: team.RewriteBytesPerEvent, Compute: compute,
 	}
-}
-
-// erasedStudents loads the list of erased students once for all parts.
-type erasedStudents struct {
-	load func(context.Context) (dataplane.Forgotten, error) // may be nil
-
-	mu  sync.Mutex // guards set
-	set dataplane.Forgotten
-}
-
-func (e *erasedStudents) get(ctx context.Context) (dataplane.Forgotten, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.set != nil || e.load == nil {
-		return e.set, nil
-	}
-	set, err := e.load(ctx)
-	if err == nil {
-		e.set = set
-	}
-	return set, err
 }
 
 // datasetUpdate has the stored parts of an updateRequest.

@@ -139,5 +139,5 @@ func (a *api) recordDownload(r *http.Request, download wire.RecordDownload) (*wi
 	if _, err := a.propose(r, wire.CmdRecordDownload, download); err != nil {
 		return nil, err
 	}
-	return wire.NewForgottenSet(a.State.Read().ForgottenStudents(nil)), nil
+	return a.State.Read().ErasureSummary(nil).Set, nil
 }

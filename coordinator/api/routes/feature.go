@@ -102,7 +102,7 @@ func (a *api) getStudentFeatures(r *http.Request, v *state.View) (wire.StudentFe
 		return wire.StudentFeatures{}, err
 	}
 	out := wire.StudentFeatures{Set: record.ID, Student: r.PathValue("student"), Cut: cut, Stored: cut == set.Cut}
-	if wire.NewForgottenSet(v.ForgottenStudents(nil)).FindMasked(set.Mask, out.Student) != "" {
+	if v.ErasureSummary(nil).Set.FindMasked(set.Mask, out.Student) != "" {
 		return wire.StudentFeatures{}, notFound("student", out.Student)
 	}
 	var rows []lake.StudentRows

@@ -357,7 +357,8 @@ func (a *api) readLogs(r *http.Request, v *state.View) (wire.LogsReply, error) {
 		return wire.LogsReply{}, err
 	}
 	private := privacy.FindPrivateStages(v.Stages(nil, j.ID))
-	page.Lines = private.HideErased(page.Lines, v.ForgottenStudents(nil))
+	erasures := v.ErasureSummary(nil)
+	page.Lines = private.HideErased(page.Lines, max(erasures.LastRequested, erasures.LastErased))
 	if !seesStudents(r) {
 		page.Lines, _ = privacy.SplitLog(page.Lines)
 		page.Lines = private.Hide(page.Lines)

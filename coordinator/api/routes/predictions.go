@@ -83,7 +83,7 @@ func writePredictions(w io.Writer, files []io.Reader, erased predictions.Filter,
 // erasedStudentFilter returns a filter for the students whose erasure is in progress, or nil if there are none. A finished
 // erasure has deleted the prediction files. The files do not name their mask key, so the filter tries the keys of all datasets.
 func erasedStudentFilter(v *state.View) predictions.Filter {
-	pending := slices.DeleteFunc(v.ForgottenStudents(nil), func(f *wire.ForgottenStudent) bool { return f.Erased != 0 })
+	pending := v.ErasureSummary(nil).Unfinished
 	if len(pending) == 0 {
 		return nil
 	}

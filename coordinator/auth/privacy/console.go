@@ -44,12 +44,9 @@ func (p PrivateStages) Hide(lines []wire.LogLine) []wire.LogLine {
 	return replaceRuns(lines, p.Printed, HiddenConsole)
 }
 
-// HideErased hides what the stages printed before the latest erasure, because the deletion waits for unfinished jobs.
-func (p PrivateStages) HideErased(lines []wire.LogLine, students []*wire.ForgottenStudent) []wire.LogLine {
-	latest := int64(0)
-	for _, s := range students {
-		latest = max(latest, s.Requested, s.Erased)
-	}
+// HideErased hides what the stages printed before the latest erasure, because the deletion waits for unfinished jobs. latest is
+// the time of that erasure, in Unix milliseconds.
+func (p PrivateStages) HideErased(lines []wire.LogLine, latest int64) []wire.LogLine {
 	isErased := func(line wire.LogLine) bool { return line.Time <= latest && p.Printed(line) }
 	return replaceRuns(lines, isErased, ErasedConsole)
 }

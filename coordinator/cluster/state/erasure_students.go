@@ -142,7 +142,8 @@ func accountNameKey(f *wire.ForgottenStudent) []byte {
 	return textKey(f.AccountName)
 }
 
-// ForgottenStudents lists the students who are registered for erasure, ordered by hashed ID.
+// ForgottenStudents lists the students who are registered for erasure, ordered by hashed ID. Frequent work must use
+// ErasureSummary instead, because this list only grows.
 func (v *View) ForgottenStudents(w *Watch) []*wire.ForgottenStudent {
 	return allRecords[wire.ForgottenStudent](v, w, tableForgotten, "id")
 }
@@ -158,16 +159,6 @@ func (v *View) ErasedFiles() (hashes []string) {
 		hashes = append(hashes, e.Hash)
 	}
 	return hashes
-}
-
-// ErasedThrough returns the index of the last command that completed a student's erasure, or 0 if there is none.
-func (v *View) ErasedThrough() (index uint64) {
-	for student := range eachRecord[wire.ForgottenStudent](v, tableForgotten, "id") {
-		if student.Erased != 0 {
-			index = max(index, student.ModifyIndex)
-		}
-	}
-	return index
 }
 
 // CleanedDisks lists the coordinators whose disks were cleaned, by name.

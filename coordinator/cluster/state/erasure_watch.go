@@ -2,8 +2,8 @@ package state
 
 // WatchErased makes w fire when the erased files, the leftovers or the erased students change.
 func (v *View) WatchErased(w *Watch) {
-	// Reading a table adds it to w. The records are not needed.
-	allRecords[erasedFile](v, w, tableErasedFiles, "id")
-	allRecords[leftover](v, w, tableLeftovers, "id")
-	v.ForgottenStudents(w)
+	w.add(v.dropped)
+	for _, table := range []string{tableErasedFiles, tableLeftovers, tableForgotten} {
+		w.add(must(v.txn.Get(table, "id")).WatchCh())
+	}
 }

@@ -55,3 +55,6 @@ func (s *Store) ResolveInputsAgain() {
 	t.packTouchedJobs()
 	t.Commit()
 }
+
+// SummariseErasures computes the summary without the memo.
+func (v *View) SummariseErasures() *ErasureSummary { return v.summariseErasures() }

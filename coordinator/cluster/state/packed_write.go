@@ -23,7 +23,7 @@ func (t *tx) Delete(table string, record any) error {
 
 // prepareWrite must be called before a record is stored or deleted. It unpacks the job that owns the record, because
 // packed records cannot be changed. A job record is never packed, so its job is only marked as touched. For item sums,
-// prepareWrite marks the old record's blobs as superseded.
+// prepareWrite marks the old record's blobs as superseded. For erasures, it discards their summary.
 func (t *tx) prepareWrite(record any) {
 	switch r := record.(type) {
 	case *wire.Job:
@@ -47,6 +47,8 @@ func (t *tx) prepareWrite(record any) {
 		for _, p := range linkedJobs(nil, t.Txn, linkResult+r.Key) {
 			t.unpackJob(p.job)
 		}
+	case *wire.ForgottenStudent, *wire.ErasureLookup, *wire.StudentErasure:
+		t.resetErasureMemo()
 	}
 }
 

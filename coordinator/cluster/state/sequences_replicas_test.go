@@ -64,6 +64,8 @@ func (r *replicaSet) apply(env wire.Envelope) {
 	after := r.replayed.Read()
 	c := transition{t: r.t, logEntry: *entry, before: before, after: after, changedTables: r.records.update(r.t, after)}
 	c.check()
+	checkErasureSummary(r.t, after)
+	checkErasureSummary(r.t, r.restored.Read())
 }
 
 // isSameOutcome compares the outcomes of a command. An error message counts only if the request table stores it.

@@ -171,6 +171,7 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 		return err
 	}
 	t.deriveStageFields()
+	t.resetErasureMemo()
 	t.packTouchedJobs()
 	txn.Commit()
 	return nil

@@ -144,11 +144,7 @@ func (p *protected) addCourseChanges(model string) {
 // addErasures protects the records that erasures in progress need.
 func (p *protected) addErasures() {
 	view := p.t.view()
-	for _, student := range view.ForgottenStudents(nil) {
-		if _, isCertified := view.Erasure(nil, student); !isCertified {
-			p.uncertified = append(p.uncertified, student)
-		}
-	}
+	p.uncertified = view.ErasureSummary(nil).Uncertified
 	for _, v := range view.AllVersions() {
 		if v.Remaining != nil && v.HasWeights() { // without its job, a failed retraining would start again
 			p.jobs[v.Remaining.Job] = true

@@ -70,6 +70,8 @@ const (
 
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots store the packed records in their original tables
+
+	tableErasureMemo = "erasure_memo" // derived from the erasures, so not in snapshots
 )
 
 // table describes a record type: its indexes, and a constructor used to decode it from a snapshot.
@@ -237,7 +239,7 @@ func derivedTable() table {
 
 func newSchema() *memdb.DBSchema {
 	s := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
-	for _, t := range append(snapshotTables(), derivedTable(), packedJobTable()) {
+	for _, t := range append(snapshotTables(), derivedTable(), packedJobTable(), erasureMemoTable()) {
 		s.Tables[t.schema.Name] = t.schema
 	}
 	return s

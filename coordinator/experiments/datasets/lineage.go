@@ -213,7 +213,7 @@ func columnsOf(s *wire.ExtractSettings) []wire.DatasetColumn {
 // kept only if the caller may see student IDs and no student has been erased, because any location could refer to an
 // erased student's row.
 func (t Tracer) withoutStudents(all []wire.LeftOut, s *wire.ExtractSettings) (shown []wire.LeftOut) {
-	anyPlace := t.SeesStudents && len(t.View.ForgottenStudents(t.Watch)) == 0
+	anyPlace := t.SeesStudents && t.View.ErasureSummary(t.Watch).Count == 0
 	for _, l := range all {
 		if l.Reason == wire.ForgottenReason {
 			continue

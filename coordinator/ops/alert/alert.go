@@ -268,7 +268,6 @@ type View interface {
 	Backup() *wire.Backup
 	IncompleteBackup() *wire.Backup
 	LostBlobs() wire.LostBlobs
-	ForgottenStudents(w *state.Watch) []*wire.ForgottenStudent
-	Erasure(w *state.Watch, student *wire.ForgottenStudent) (*wire.StudentErasure, bool)
+	ErasureSummary(w *state.Watch) *state.ErasureSummary
 	CleanedDisks() []*wire.CleanedDisk
 }

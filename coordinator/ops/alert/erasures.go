@@ -17,8 +17,7 @@ const cleanupGrace = 10 * time.Minute
 // The problem names only the blockers. isOpen means that the rule already has an incident.
 func findOverdueErasures(in Input, delay int64, isOpen bool) []problem {
 	requestedBy := in.Now - delay
-	due := slices.DeleteFunc(in.View.ForgottenStudents(nil), func(s *wire.ForgottenStudent) bool { return s.Requested > requestedBy })
-	blockers := slices.Concat(describeCertificateBlockers(in, requestedBy), describeUncleanDisks(in, due, isOpen))
+	blockers := slices.Concat(describeCertificateBlockers(in, requestedBy), describeUncleanDisks(in, requestedBy, isOpen))
 	if len(blockers) == 0 {
 		return nil
 	}
@@ -33,7 +32,7 @@ func findOverdueErasures(in Input, delay int64, isOpen bool) []problem {
 func describeCertificateBlockers(in Input, requestedBy int64) []string {
 	var students []*wire.ForgottenStudent
 	uncertified := map[string]bool{}
-	for _, s := range in.View.ForgottenStudents(nil) {
+	for _, s := range in.View.ErasureSummary(nil).Uncertified {
 		areFilesDue := s.Requested <= requestedBy
 		isCertificateDue := areFilesDue
 		if s.Deadline != 0 {
@@ -42,7 +41,7 @@ func describeCertificateBlockers(in Input, requestedBy int64) []string {
 		if areFilesDue || isCertificateDue {
 			students = append(students, s)
 		}
-		if _, isCertified := in.View.Erasure(nil, s); isCertificateDue && !isCertified {
+		if isCertificateDue {
 			uncertified[s.ID] = true
 		}
 	}
@@ -84,15 +83,11 @@ func describeFileBlockers(v View, students []*wire.ForgottenStudent) (blockers [
 	return blockers
 }
 
-// describeUncleanDisks names the coordinators that have not cleaned their disks since the students' files were replaced.
-// cleanupGrace does not apply if an incident is open, so that a restart cannot resolve it.
-func describeUncleanDisks(in Input, students []*wire.ForgottenStudent, isOpen bool) (blockers []string) {
-	through := uint64(0)
-	for _, s := range students {
-		if s.Erased != 0 {
-			through = max(through, s.ModifyIndex)
-		}
-	}
+// describeUncleanDisks names the coordinators that have not cleaned their disks after a finished erasure that was requested by the
+// time requestedBy. cleanupGrace does not apply if an incident is open, so that a restart cannot resolve it.
+func describeUncleanDisks(in Input, requestedBy int64, isOpen bool) (blockers []string) {
+	erasures := in.View.ErasureSummary(nil)
+	isDue := func(s *wire.ForgottenStudent) bool { return s.Requested <= requestedBy }
 	cleaned := map[string]uint64{}
 	for _, d := range in.View.CleanedDisks() {
 		cleaned[d.Coordinator] = d.Through
@@ -100,7 +95,7 @@ func describeUncleanDisks(in Input, students []*wire.ForgottenStudent, isOpen bo
 	for _, c := range in.Facts.Coordinators {
 		isMember := c.Raft != ""
 		hasGrace := !isOpen && c.Alive && in.Now-c.Since < cleanupGrace.Milliseconds()
-		if isMember && !hasGrace && cleaned[c.ID] < through {
+		if isMember && !hasGrace && slices.ContainsFunc(erasures.FinishedAfter(cleaned[c.ID]), isDue) {
 			blockers = append(blockers, fmt.Sprintf("coordinator %s has not removed the data from its disk", c.ID))
 		}
 	}

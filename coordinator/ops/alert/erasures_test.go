@@ -1,6 +1,7 @@
 package alert_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,27 @@ func (w *world) expectBlocker(blocker string) {
 	}
 	if resolved := w.s.Read().ResolvedAlerts(nil, 0); len(resolved) > 0 {
 		w.t.Errorf("got the resolved incident %+v, want none", resolved[0])
+	}
+}
+
+// Reading a list of records allocates, so allocations measure the work without a clock.
+func TestErasureOverdue_DoesNotReadFinishedErasures(t *testing.T) {
+	countAllocations := func(erasures int) float64 {
+		w := newWorld(t)
+		w.facts.Coordinators = []wire.Coordinator{{ID: "c1", Raft: "c1:1", Alive: true}}
+		for k := range erasures {
+			record := fmt.Sprint("record-", k)
+			w.requestErasure(record)
+			certify := w.replaceFiles(record)
+			certify()
+		}
+		w.must(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: "c1", Through: w.s.Read().ErasedThrough()})
+		w.after(48 * time.Hour)
+		return testing.AllocsPerRun(10, func() { w.look() })
+	}
+	few := countAllocations(1)
+	if many := countAllocations(200); many > few {
+		t.Errorf("got %v allocations with 200 erasures, want at most the %v with one", many, few)
 	}
 }
 

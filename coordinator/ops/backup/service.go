@@ -132,7 +132,8 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	if err != nil {
 		return due, err
 	}
-	if students := s.State.Read().ForgottenStudents(nil); len(students) != s.forgottenSaved {
+	if v := s.State.Read(); v.ErasureSummary(nil).Count != s.forgottenSaved {
+		students := v.ForgottenStudents(nil)
 		if err := SaveForgotten(ctx, where, keys, students); err != nil {
 			return due, err
 		}

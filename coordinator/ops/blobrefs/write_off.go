@@ -32,12 +32,9 @@ func (l *Lister) Dependents(hash string) []string {
 // ran after its write-off, because the blob may contain the erased student. A blob that holds journal records is always
 // restorable, because the journal is not served until the student has been erased from it.
 func Restorable(v *state.View) (blobs []Blob) {
-	lastErasure := uint64(0)
-	for _, f := range v.ForgottenStudents(nil) {
-		lastErasure = max(lastErasure, f.ModifyIndex)
-		if f.Erased == 0 {
-			lastErasure = v.Index() + 1
-		}
+	lastErasure := v.ErasedThrough()
+	if len(v.ErasureSummary(nil).Unfinished) > 0 {
+		lastErasure = v.Index() + 1
 	}
 	for _, w := range v.WrittenOffBlobs() {
 		if v.HasJournalRecords(w.Hash) || (w.CreateIndex > lastErasure && !v.IsErased(w.Hash)) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"slices"
 	"time"
 
 	"cohort/coordinator/cluster/state"
@@ -173,9 +172,7 @@ func cleanedThrough(v *state.View, coordinator string, compacted uint64) uint64 
 // IsDiskClean reports whether a coordinator has removed all erased students of v from its disk. compacted is the result of
 // Disk.Compacted.
 func IsDiskClean(v *state.View, coordinator string, compacted uint64) bool {
-	cleaned := cleanedThrough(v, coordinator, compacted)
-	mayRemain := func(f *wire.ForgottenStudent) bool { return f.Erased == 0 || f.ModifyIndex > cleaned }
-	return !slices.ContainsFunc(v.ForgottenStudents(nil), mayRemain)
+	return len(v.ErasureSummary(nil).Unfinished) == 0 && v.ErasedThrough() <= cleanedThrough(v, coordinator, compacted)
 }
 
 // IndexedMasks returns the attempt index keys (masked IDs) of the erased students who may still be in a coordinator's
@@ -183,10 +180,7 @@ func IsDiskClean(v *state.View, coordinator string, compacted uint64) bool {
 // the index must be rebuilt.
 func IndexedMasks(v *state.View, coordinator string, compacted uint64) (masks [][]byte, ok bool) {
 	cleaned := cleanedThrough(v, coordinator, compacted)
-	for _, f := range v.ForgottenStudents(nil) {
-		if f.Erased == 0 || f.ModifyIndex <= cleaned {
-			continue
-		}
+	for _, f := range v.ErasureSummary(nil).FinishedAfter(cleaned) {
 		lookup, ok := v.ErasureLookup(f.ID)
 		if !ok {
 			return nil, false

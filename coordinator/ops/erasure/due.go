@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"slices"
 	"time"
 
 	"cohort/coordinator/cluster/state"
@@ -15,13 +16,8 @@ import (
 //   - a model version that was trained on an erased student still has its weights, but is neither in use nor kept for a deadline; or
 //   - a deferred erasure of MLflow runs can now proceed.
 func IsDue(v *state.View, now time.Time) bool {
-	if hasRunsToErase(v) {
+	if hasRunsToErase(v) || len(pendingErasures(v)) > 0 {
 		return true
-	}
-	for _, s := range v.ForgottenStudents(nil) {
-		if isPending(v, s) {
-			return true
-		}
 	}
 	for _, m := range v.AllVersions() {
 		if m.Remaining != nil && m.HasWeights() && v.VersionInUse(m) == "" && !placement.KeepsWeights(v, m, now.UnixMilli()) {
@@ -31,9 +27,13 @@ func IsDue(v *state.View, now time.Time) bool {
 	return false
 }
 
-// isPending reports whether a student's erasure is unfinished. An erasure that finished at a feature level below
+// pendingErasures returns the records that a pass must complete. An erasure that finished at a feature level below
 // featurelevel.Safeguards left the student's ID in file names, so it becomes pending again when the cluster reaches that
 // level.
-func isPending(v *state.View, s *wire.ForgottenStudent) bool {
-	return s.Erased == 0 || (!s.Redacted && v.Level() >= featurelevel.Safeguards)
+func pendingErasures(v *state.View) []*wire.ForgottenStudent {
+	erasures := v.ErasureSummary(nil)
+	if v.Level() < featurelevel.Safeguards || len(erasures.Unredacted) == 0 {
+		return erasures.Unfinished
+	}
+	return slices.Concat(erasures.Unfinished, erasures.Unredacted)
 }

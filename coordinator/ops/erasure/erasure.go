@@ -62,7 +62,7 @@ func Find(ctx context.Context, v *state.View, blobs lake.Blobs, now time.Time) (
 
 // find implements Find. Unlike Find, it uses the attempt index and the results of earlier passes, if s has them.
 func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found, error) {
-	forgotten := wire.NewForgottenSet(v.ForgottenStudents(nil))
+	forgotten := v.ErasureSummary(nil).Set
 	blobs := &searchedBlobs{Blobs: s.blobs, view: v}
 	f := &finder{
 		search: s, view: v, blobs: blobs, eraser: lake.NewEraser(blobs, forgotten), forgotten: forgotten, now: now,
@@ -285,9 +285,9 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 // submitted before it was requested, because they may still produce data of the student.
 func (f *finder) addCompletedStudents(jobs []*wire.Job) {
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j *wire.Job) bool { return !isReading(j) })
-	for _, s := range f.view.ForgottenStudents(nil) {
+	for _, s := range pendingErasures(f.view) {
 		began := func(j *wire.Job) bool { return isReading(j) && j.Submitted <= s.Requested }
-		if isPending(f.view, s) && !slices.ContainsFunc(jobs, began) {
+		if !slices.ContainsFunc(jobs, began) {
 			f.found.Students = append(f.found.Students, s.ID)
 		}
 		for _, j := range jobs {

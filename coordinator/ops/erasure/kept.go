@@ -29,7 +29,7 @@ type keptFiles struct {
 }
 
 func findKeptFiles(v *state.View) *keptFiles {
-	forgotten := wire.NewForgottenSet(v.ForgottenStudents(nil))
+	forgotten := v.ErasureSummary(nil).Set
 	k := &keptFiles{
 		forgotten: forgotten, names: mask.NewRedactor(forgotten.Has), files: map[string][]string{}, filters: map[string]map[string]bool{},
 	}

@@ -3,12 +3,28 @@ package erasure
 import (
 	"net/http"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 )
 
-func (s *Service) serveForgotten(_ *http.Request) (wire.ForgottenReply, error) {
+// digestParameter is the query parameter with which a client asks whether its list of erased students is current.
+const digestParameter = "digest"
+
+func (s *Service) serveForgotten(r *http.Request) (wire.ForgottenReply, error) {
+	if query := r.URL.Query(); query.Has(digestParameter) {
+		return listIfChanged(s.State.Read(), query.Get(digestParameter)), nil
+	}
 	return s.list()
+}
+
+// listIfChanged returns the digest of the erased students. It adds the students unless the client knows that digest.
+func listIfChanged(v *state.View, known string) wire.ForgottenReply {
+	r := wire.ForgottenReply{Digest: v.ErasureSummary(nil).Digest}
+	if r.Digest != known {
+		r.Students = v.ForgottenStudents(nil)
+	}
+	return r
 }
 
 // list returns the erased students, and the jobs, models, disks and errors that their erasure is waiting for.

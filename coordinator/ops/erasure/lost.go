@@ -61,10 +61,8 @@ func (b *searchedBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, er
 
 // pendingStudents returns the record IDs of the students whose erasure has not ended.
 func pendingStudents(v *state.View) (ids []string) {
-	for _, s := range v.ForgottenStudents(nil) {
-		if s.Erased == 0 {
-			ids = append(ids, s.ID)
-		}
+	for _, s := range v.ErasureSummary(nil).Unfinished {
+		ids = append(ids, s.ID)
 	}
 	return ids
 }

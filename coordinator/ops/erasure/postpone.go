@@ -41,8 +41,8 @@ func (f *finder) mayWriteErasedData(j *wire.Job) bool {
 		return false
 	}
 	usesData := slices.Contains(f.found.Waiting, j.ID)
-	beganEarlier := slices.ContainsFunc(f.view.ForgottenStudents(nil), func(s *wire.ForgottenStudent) bool {
-		return s.Erased == 0 && j.Submitted <= s.Requested
+	beganEarlier := slices.ContainsFunc(f.view.ErasureSummary(nil).Unfinished, func(s *wire.ForgottenStudent) bool {
+		return j.Submitted <= s.Requested
 	})
 	return slices.ContainsFunc(f.view.Stages(nil, j.ID), func(s *wire.Stage) bool {
 		hasData := usesData || (beganEarlier && s.Status == wire.Running)

@@ -20,22 +20,10 @@ func (s *Service) followProgress(ctx context.Context) {
 		if err != nil {
 			continue // the coordinator is shutting down
 		}
-		rewriting := 0
-		cleaning := 0
-		drop := false
-		for _, f := range v.ForgottenStudents(nil) {
-			switch {
-			case f.Erased == 0:
-				rewriting++
-			case f.ModifyIndex > cleaned:
-				cleaning++
-			case !drop:
-				_, drop = v.ErasureLookup(f.ID)
-			}
-		}
-		s.metrics.students.WithLabelValues("rewriting").Set(float64(rewriting))
-		s.metrics.students.WithLabelValues("cleaning_disks").Set(float64(cleaning))
-		if drop {
+		erasures := v.ErasureSummary(nil)
+		s.metrics.students.WithLabelValues("rewriting").Set(float64(len(erasures.Unfinished)))
+		s.metrics.students.WithLabelValues("cleaning_disks").Set(float64(len(erasures.FinishedAfter(cleaned))))
+		if erasures.OldestLookup != 0 && erasures.OldestLookup <= cleaned {
 			s.Try(ctx, wire.CmdDropErasureLookups, wire.DropErasureLookups{Through: cleaned})
 		}
 		s.dropLeftovers(ctx, v, cleaned)

@@ -17,7 +17,7 @@ type search struct {
 	metrics *metrics
 
 	clean    map[string]bool // blobs that are known to contain no erased student
-	cleanFor []string        // IDs of the erased students and hashes of the written-off blobs; clean is reset when they change
+	cleanFor []string        // digest of the erased students and hashes of the written-off blobs; clean is reset when they change
 
 	verdicts map[verdictKey]verdict // results of the searches of uploads; reset together with clean
 
@@ -29,10 +29,7 @@ type search struct {
 // cleanFiles returns the blobs in which earlier passes found none of the erased students of v. A blob's content never
 // changes, so a later pass need not read it again.
 func (s *search) cleanFiles(v *state.View) map[string]bool {
-	var key []string
-	for _, f := range v.ForgottenStudents(nil) {
-		key = append(key, f.ID)
-	}
+	key := []string{v.ErasureSummary(nil).Digest}
 	for _, w := range v.WrittenOffBlobs() {
 		key = append(key, w.Hash)
 	}

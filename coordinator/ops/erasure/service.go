@@ -88,7 +88,9 @@ func New(c Config) service.Service {
 			route.OnLeader("POST /v1/forgotten/export", route.Admin, route.JSON(s.serveStudentData),
 				"Export a student's answers, attempts, group values, features and scores").With(route.ReadsStudents | route.ReadOnly),
 			route.OnLeader("GET /v1/forgotten", route.Admin|route.Worker|route.Coordinator, route.NoBody(s.serveForgotten),
-				"List erased students (as hashes) and the erasure work that remains"),
+				"List erased students (as hashes) and the erasure work that remains",
+				route.Param(digestParameter, "", "The digest of an earlier response, or empty. With this parameter, the response has only "+
+					"the current digest and, if that differs, the students.")),
 			route.OnLeader("POST /v1/coordinators/cleaned", route.Coordinator, route.JSON(s.serveCleanedDisk),
 				"Report that a coordinator's disk no longer holds data of erased students"),
 			route.OnLeader("POST /v1/coordinators/leftovers", route.Coordinator, route.JSON(s.serveLeftovers),
@@ -119,7 +121,7 @@ func (s *Service) eraseFiles(ctx context.Context) {
 	search := &search{blobs: s.Blobs, seqsOf: s.Attempts.SeqsOfMask, log: s.Log, metrics: s.metrics}
 	for sleep.For(ctx, time.Second) {
 		v := s.State.Read()
-		if len(v.ForgottenStudents(nil)) == 0 {
+		if v.ErasureSummary(nil).Count == 0 {
 			continue
 		}
 		due := IsDue(v, s.Now())
@@ -147,7 +149,7 @@ func (s *Service) eraseFiles(ctx context.Context) {
 // returns the number of erasure records in the state. known is the result of the previous call.
 func (s *Service) awaitBatch(ctx context.Context, known int) int {
 	for range batchLimit / batchQuiet {
-		n := len(s.State.Read().ForgottenStudents(nil))
+		n := s.State.Read().ErasureSummary(nil).Count
 		if n == known || !sleep.For(ctx, batchQuiet) {
 			break
 		}
@@ -157,11 +159,11 @@ func (s *Service) awaitBatch(ctx context.Context, known int) int {
 }
 
 // settledView waits for any seal in progress (see Config.AwaitSeal), and then returns the state. settled has the IDs of
-// the erasure records that existed before the wait; those students' attempts cannot appear in a later segment. The wait
+// the erasure records that were pending before the wait; those students' attempts cannot appear in a later segment. The wait
 // is needed because a seal that began before an erasure request still stores the student's attempts.
 func (s *Service) settledView(ctx context.Context) (v *state.View, settled map[string]bool, err error) {
 	settled = map[string]bool{}
-	for _, f := range s.State.Read().ForgottenStudents(nil) {
+	for _, f := range pendingErasures(s.State.Read()) {
 		settled[f.ID] = true
 	}
 	err = s.Attempts.AwaitSeal(ctx)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
@@ -43,10 +42,9 @@ type wantedStudents struct {
 // findErasableUploads returns the uploads that must be deleted, with their verdicts.
 func (s *search) findErasableUploads(ctx context.Context, v *state.View, uploads uploadList) (map[string]verdict, error) {
 	s.cleanFiles(v) // also resets s.verdicts
-	records := v.ForgottenStudents(nil)
-	all := wantedStudents{wire.NewForgottenSet(records), len(records)}
-	records = slices.DeleteFunc(slices.Clone(records), func(f *wire.ForgottenStudent) bool { return f.Erased != 0 })
-	pending := wantedStudents{wire.NewForgottenSet(records), len(records)}
+	erasures := v.ErasureSummary(nil)
+	all := wantedStudents{erasures.Set, erasures.Count}
+	pending := wantedStudents{wire.NewForgottenSet(erasures.Unfinished), len(erasures.Unfinished)}
 
 	erasable := map[string]verdict{}
 	for hash, u := range uploads {

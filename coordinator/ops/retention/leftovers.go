@@ -118,11 +118,7 @@ func planLeftovers(v *state.View, found Found) (c wire.UpdateLeftovers) {
 
 // erasureCutoff returns the latest time at which a blob with an erased student may have been stored.
 func erasureCutoff(v *state.View) time.Time {
-	erased := int64(0)
-	for _, f := range v.ForgottenStudents(nil) {
-		erased = max(erased, f.Erased)
-	}
-	return time.UnixMilli(erased).Add(lateUploads)
+	return time.UnixMilli(v.ErasureSummary(nil).LastErased).Add(lateUploads)
 }
 
 // sweepCutoff is like UnusedSince, but gives the blobs that predate an erasure only the minimum grace period. That includes blobs

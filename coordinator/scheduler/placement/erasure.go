@@ -97,12 +97,8 @@ func DueErasures(v *state.View, limit int) (due []*wire.ForgottenStudent) {
 			isBlocked[id] = true
 		}
 	}
-	for _, student := range v.ForgottenStudents(nil) {
-		_, isCertified := v.Erasure(nil, student)
-		if isCertified || student.Erased == 0 {
-			continue
-		}
-		if !isBlocked[student.ID] {
+	for _, student := range v.ErasureSummary(nil).Uncertified {
+		if student.Erased != 0 && !isBlocked[student.ID] {
 			due = append(due, student)
 		}
 		if len(due) == limit {
