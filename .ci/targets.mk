@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-export bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-gpu-counts bench-instructions
+.PHONY: bench-erasures bench-export bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-gpu-counts bench-instructions
 
 ## Generated files
 
@@ -37,6 +37,10 @@ page-speed: build # measure first paint, paging and search in Debian's Chromium 
 RELEASES ?=
 idle: # measure the CPU and memory use of an idle cluster of three coordinators and two workers
 	COHORT_RELEASES="$(RELEASES)" $(GO) test -run '^$$' -bench Idle -benchtime 1x -timeout 60m ./bench/idle
+
+# RELEASES may name one binary, which is measured instead of this build.
+bench-erasures: # compare the CPU time of an idle leader, a feature lookup and a retraining after 0, 2,000 and 20,000 erasures
+	COHORT_RELEASES="$(RELEASES)" $(GO) test -run '^$$' -bench Erasures -benchtime 1x -timeout 60m ./bench/idle
 
 snapshots: # time a snapshot of 100,000 jobs, 1,000 versions and a million attempts, another after a 1 % change, and a restore
 	$(GO) test -run '^$$' -bench Snapshots -benchtime 1x -timeout 60m ./bench/chaos
