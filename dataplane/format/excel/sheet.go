@@ -20,6 +20,9 @@ type sheet struct {
 	cells []string // cells of the current row
 	done  bool
 
+	isRowHidden   bool // the current row is hidden
+	hiddenColumns []columnRange
+
 	merges *merges // nil until Rows.Merged is called
 }
 
@@ -41,6 +44,9 @@ func (s *sheet) next() error {
 		}
 		switch t := t.(type) {
 		case xml.StartElement:
+			if t.Name.Local == "col" {
+				s.noteColumns(t)
+			}
 			if t.Name.Local != "row" {
 				continue
 			}
@@ -69,6 +75,7 @@ func (s *sheet) readRow(row xml.StartElement) error {
 		return corruptf("%s: row %d follows row %d", s.name, number, s.row)
 	}
 	s.row = number
+	s.isRowHidden = isHidden(row, "ht")
 	s.cells = s.cells[:0]
 	for column := 0; ; {
 		t, err := s.token()

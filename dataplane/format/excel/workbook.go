@@ -12,6 +12,7 @@ import (
 type workbook struct {
 	parts         map[string]*zip.File // keyed by lower-case name
 	sheets        []sheetPart          // the visible sheets
+	hiddenSheets  []sheetPart          // the other sheets
 	sharedStrings []string             // the shared string table
 	dates         []bool               // whether each style formats dates or times
 	date1904      bool                 // serial dates count from 1904
@@ -100,8 +101,13 @@ func (b *workbook) readMain(name string) error {
 		}
 	}
 	for _, s := range main.Sheets {
-		if sheet := worksheets[s.ID]; sheet != "" && (s.State == "" || s.State == "visible") {
-			b.sheets = append(b.sheets, sheetPart{sheet, s.Name})
+		sheet := sheetPart{worksheets[s.ID], s.Name}
+		switch {
+		case sheet.part == "": // a chart has no cells
+		case s.State == "" || s.State == "visible":
+			b.sheets = append(b.sheets, sheet)
+		default:
+			b.hiddenSheets = append(b.hiddenSheets, sheet)
 		}
 	}
 	return nil
