@@ -23,12 +23,20 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 		return f.searchWorkbook(s, book)
 	}
 
+	visibility, err := f.checkSingleSheet(book)
+	if err != nil {
+		return err
+	}
+
 	found := 0
 	var skipped []string
 	for {
 		rows := f.newSheetRows(book)
 		if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 			return f.textError(rows.number(), err)
+		}
+		if err := f.checkVisibleStudents(visibility, rows.header(), s.names); err != nil {
+			return err
 		}
 		if f.hasColumns(rows.header(), s.names) {
 			found++

@@ -31,6 +31,11 @@ type File struct {
 	// RawPoints keeps the scores of a wide table as points, even if the column names state the maximum points.
 	RawPoints bool
 
+	// SingleTable rejects a file that may hold more than the table that its author sees: an archive with several files, or a
+	// workbook with hidden rows, a hidden student column or data in several sheets. The caller must name the columns, and
+	// must not pass their positions.
+	SingleTable bool
+
 	inspected *Table // if set, receives the sheets of a workbook; see Inspect
 
 	onHeader func([]string)           // if set, receives the column names, and decoding stops; see Header

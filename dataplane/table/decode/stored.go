@@ -80,6 +80,9 @@ func (f *File) decodeArchive(s *sender, archive *zip.Reader) error {
 	if err != nil {
 		return err
 	}
+	if err := f.checkSingleFile(selected); err != nil {
+		return err
+	}
 	if len(selected.Data) == 0 && f.member == nil {
 		return NoFilesError(f.Name, "the archive contains no files to read", selected.Skipped)
 	}

@@ -72,6 +72,9 @@ func (f *File) detectDialect(sample []byte, isWholeFile bool, names [schema.NumF
 	hasHeader := !detect.ArePositions(own) // numbers are positions, unless some row has them as column names
 	found := csv.Recognise(sample, isWholeFile, func(row []string) int {
 		hasHeader = hasHeader || detect.HasNames(row, own)
+		if f.SingleTable && hasUnsplitStudent(row, own) {
+			return 0
+		}
 		return score(row)
 	})
 	if !hasHeader || f.borrowedHeader != nil {

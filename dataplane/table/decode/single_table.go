@@ -1,0 +1,71 @@
+package decode
+
+import (
+	"strings"
+
+	"cohort/dataplane/format/csv"
+	"cohort/dataplane/format/excel"
+	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/listing"
+	"cohort/dataplane/table/schema"
+)
+
+// The checks of File.SingleTable.
+
+// copyVisibleCells is the advice for a workbook with hidden data. A CSV file would have the same rows, and no sign that
+// they were hidden.
+const copyVisibleCells = "copy only the visible cells into a new workbook. Do not save this workbook as CSV, which includes hidden cells"
+
+// checkSingleSheet returns an error unless all values of a workbook are in the visible rows of one sheet.
+func (f *File) checkSingleSheet(book *excel.Rows) (sheet excel.Visibility, err error) {
+	if !f.SingleTable {
+		return sheet, nil
+	}
+	sheets, err := book.Visibility()
+	if err != nil {
+		return sheet, f.fault("%v", err)
+	}
+	for _, sheet = range sheets {
+		if sheet.IsHidden {
+			return sheet, f.fault("the hidden sheet %q has data, which may not be meant: copy the list into a new workbook", sheet.Sheet)
+		}
+		if sheet.FirstHiddenRow > 0 {
+			return sheet, f.fault("row %d of the sheet %q is hidden or filtered out, so it may not be meant: %s",
+				sheet.FirstHiddenRow, sheet.Sheet, copyVisibleCells)
+		}
+	}
+	if len(sheets) > 1 {
+		return sheet, f.fault("the sheets %q and %q both have data, and only one may be meant: copy the list into a new workbook",
+			sheets[0].Sheet, sheets[1].Sheet)
+	}
+	return sheet, nil
+}
+
+// checkVisibleStudents returns an error if the student column of a sheet is hidden. sheet is the result of checkSingleSheet.
+func (f *File) checkVisibleStudents(sheet excel.Visibility, header []string, names [schema.NumFields]string) error {
+	for _, name := range schema.OperandNames(names[schema.FieldStudent]) {
+		index := detect.MatchColumn(name, header)
+		if index >= 0 && sheet.HidesColumn(index) {
+			return f.fault("the column %q of the sheet %q is hidden, so it may not be meant: unhide it and check its IDs", name, sheet.Sheet)
+		}
+	}
+	return nil
+}
+
+// checkSingleFile returns an error if an archive has several files.
+func (f *File) checkSingleFile(selected listing.Selection) error {
+	if f.SingleTable && len(selected.Data) > 1 {
+		return f.fault("the archive has both %q and %q, and only one may be meant: unpack it and pass one file",
+			selected.Data[0], selected.Data[1])
+	}
+	return nil
+}
+
+// hasUnsplitStudent reports whether the student column of a row matches only because MatchColumn ignores a separator. The
+// header ";user_id" has two columns, although it also matches user_id if it is split at commas.
+func hasUnsplitStudent(row []string, names [schema.NumFields]string) bool {
+	name := names[schema.FieldStudent]
+	index := detect.MatchColumn(name, row)
+	separators := string(csv.Separators())
+	return index >= 0 && strings.ContainsAny(row[index], separators) && !strings.ContainsAny(name, separators)
+}
