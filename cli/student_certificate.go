@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/durable"
-	"cohort/dataplane/support/bytesize"
 )
 
 // verifyWord is the argument that makes "student certificate" verify a certificate instead of issuing one.
@@ -161,20 +159,6 @@ func readCertificate(path string) (s wire.SignedErasure, err error) {
 		return s, fmt.Errorf("%s does not contain exactly one certificate", path)
 	}
 	return s, nil
-}
-
-// readBounded reads a file, and returns an error if the file is larger than maxBytes.
-func readBounded(path string, maxBytes int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close() //nolint:errcheck // read only
-	text, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
-	if err == nil && int64(len(text)) > maxBytes {
-		err = fmt.Errorf("%s is larger than %s", path, bytesize.Format(maxBytes))
-	}
-	return text, err
 }
 
 // publicKey returns the cluster's public key with the given ID. It reads --key if that flag is set, and otherwise

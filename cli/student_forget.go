@@ -171,6 +171,9 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 	if err := checkAllSeen(found); err != nil && !c.Bool("unseen") {
 		return nil, err
 	}
+	if text := describeAllUnseen(found); text != "" {
+		p.inform("warning: %s", text)
+	}
 	for _, s := range found {
 		ids = append(ids, cmp.Or(oneLine(s.FullID), s.Student))
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
@@ -98,6 +99,19 @@ func checkAllSeen(found []wire.FoundStudent) error {
 	return &exitError{code: exitNotFound, text: fmt.Sprintf(
 		"no data was found for %s of %s, so nothing was erased: %s; pass --unseen to exclude these IDs from future data anyway",
 		groupDigits(len(unseen)), plural(len(found), "student"), quoteFirstNames(unseen))}
+}
+
+// describeAllUnseen returns a warning if no student has data or has been erased, and otherwise "". A list with the wrong
+// kind of IDs has this result.
+func describeAllUnseen(found []wire.FoundStudent) string {
+	if slices.ContainsFunc(found, func(s wire.FoundStudent) bool { return !isUnseen(s) }) {
+		return ""
+	}
+	subject := fmt.Sprintf("none of the %s has any data", plural(len(found), "student ID"))
+	if len(found) == 1 {
+		subject = fmt.Sprintf("the student ID %q has no data", found[0].Student)
+	}
+	return subject + ", so this erasure only rejects future data. If you expected data, check that your application uses the same IDs"
 }
 
 // summariseFound describes the data of many students in one line.

@@ -1,30 +1,21 @@
 package cli
 
 import (
-	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
-
-	"cohort/dataplane/format/csv"
-	"cohort/dataplane/mask"
-	"cohort/dataplane/support/bytesize"
-	"cohort/dataplane/table"
-	"cohort/dataplane/table/decode"
-	"cohort/dataplane/table/detect"
-	"cohort/dataplane/table/value"
 )
 
 const (
-	maxStudentListBytes = 256 << 20
-	// maxHeaderLine is the last line of a single column that can be its header.
-	maxHeaderLine = 20
+	// maxStudentListBytes is enough for 1.8 million UUIDs. The list is parsed in memory.
+	maxStudentListBytes = 64 << 20
+	// previewedStudents is the number of IDs that are shown as they were read.
+	previewedStudents = 5
 	// maxNamedStudents is the number of students above which messages summarise them.
 	maxNamedStudents = 10
 )
@@ -56,6 +47,9 @@ func (p *program) readStudentList(c *cli.Context) ([]string, error) {
 		return c.Args().Slice(), err
 	}
 	name, data, err := p.readFileOrStdin(c.Context, c.String("file"))
+	if errors.Is(err, errFileTooLarge) {
+		return nil, usagef("--file: %v: check that it is the list of students, and save only their IDs or split the list", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("--file: %w", err)
 	}
@@ -69,7 +63,7 @@ func (p *program) readStudentList(c *cli.Context) ([]string, error) {
 	if len(list.ids) == 0 {
 		return nil, usagef("%s has no student IDs", name)
 	}
-	p.inform("read %s from %s", plural(len(list.ids), "student ID"), name)
+	p.inform("read %s from %s: %s", plural(len(list.ids), "student ID"), name, quoteNames(list.ids, previewedStudents))
 	return list.ids, nil
 }
 
@@ -78,6 +72,9 @@ func (p *program) readFileOrStdin(ctx context.Context, path string) (name string
 	if path != "-" {
 		data, err = readBounded(path, maxStudentListBytes)
 		return path, data, err
+	}
+	if isFileLarger(p.in, maxStudentListBytes) {
+		return "", nil, tooLargeError("stdin", maxStudentListBytes)
 	}
 	var text bytes.Buffer
 	done := make(chan error, 1)
@@ -91,106 +88,18 @@ func (p *program) readFileOrStdin(ctx context.Context, path string) (name string
 	case err = <-done:
 	}
 	if text.Len() > maxStudentListBytes {
-		return "", nil, fmt.Errorf("stdin is larger than %s", bytesize.Format(maxStudentListBytes))
+		return "", nil, tooLargeError("stdin", maxStudentListBytes)
 	}
 	return "stdin", text.Bytes(), err
 }
 
-// studentList collects the distinct IDs of a file.
-type studentList struct {
-	ids    []string
-	column string // empty if the file has no header
-	seen   map[string]bool
-	masker *mask.Masker
-}
-
-// parseStudentList parses one ID per line, or any table that an import reads. column may be empty.
-func parseStudentList(ctx context.Context, name string, data []byte, column string) (*studentList, error) {
-	list := &studentList{column: column, seen: map[string]bool{}, masker: mask.New(nil)}
-	cells, isSingleColumn := splitSingleColumn(data)
-	header := slices.IndexFunc(cells[:min(len(cells), maxHeaderLine)], func(cell string) bool {
-		if column == "" {
-			return isStudentHeader(cell)
-		}
-		return strings.EqualFold(cell, column)
-	})
-	switch {
-	case header > 0 && column == "" && value.Name(strings.Join(cells[:header], "")) != "":
-		return nil, usagef("%s, line %d: %q may be a header or an ID: pass --column %[3]q to skip the lines above it, or begin "+
-			"the file with the header \"student\"", name, header+1, cells[header])
-	case header >= 0:
-		list.column = cells[header]
-		clear(cells[:header+1])
-	case !isSingleColumn || column != "":
-		open := func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil }
-		return list, list.addTable(ctx, decode.File{Name: name, Open: open})
-	}
-	for k, cell := range cells {
-		if err := list.addID(cell); err != nil {
-			return nil, usagef("%s, line %d: %v", name, k+1, err)
-		}
-	}
-	return list, nil
-}
-
-// singleCell matches a line with one quoted or unquoted cell. Spreadsheets may add empty cells.
-var singleCell = regexp.MustCompile(`^[\s,;]*(?:"((?:[^"]|"")*)"|([^",;\x00-\x1f]*))[\s,;]*$`)
-
-// splitSingleColumn returns the cell of each line. ok is false unless data is text with a single column.
-func splitSingleColumn(data []byte) (cells []string, ok bool) {
-	decoded, _ := csv.ToUTF8(bufio.NewReader(bytes.NewReader(data)), "")
-	text, err := io.ReadAll(decoded)
-	if err != nil {
-		return nil, false
-	}
-	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))) {
-		match := singleCell.FindStringSubmatch(line)
-		if match == nil {
-			return nil, false
-		}
-		cell := strings.ReplaceAll(match[1], `""`, `"`) + match[2]
-		cells = append(cells, strings.TrimSpace(cell))
-	}
-	return cells, true
-}
-
-func isStudentHeader(name string) bool {
-	return strings.EqualFold(name, "id") || detect.GuessColumns([]string{name}).Student != ""
-}
-
-// addTable adds the IDs in a table. It never chooses among several possible columns, because an erasure cannot be undone.
-func (l *studentList) addTable(ctx context.Context, file decode.File) error {
-	if l.column == "" {
-		header, err := decode.Header(ctx, file)
-		if err != nil {
-			return err
-		}
-		candidates := slices.DeleteFunc(slices.Clone(header), func(name string) bool { return !isStudentHeader(name) })
-		if len(candidates) != 1 || strings.EqualFold(candidates[0], "id") { // "id" may number the rows
-			return usagef("%s: cannot tell which column has the student IDs: pass --column COLUMN, or write one ID per line and "+
-				"quote IDs with commas or semicolons. The file has these columns: %s", file.Name, quoteFirstNames(header))
-		}
-		l.column = candidates[0]
-	}
-	return table.ScanStudents(ctx, file, l.column, l.addID)
-}
-
-// addID adds an ID, unless it is empty or repeated. It rejects an ID that a spreadsheet has changed, such as 1.23E+15.
-func (l *studentList) addID(id string) error {
-	id = strings.Clone(strings.TrimSpace(id))
-	masked, err := table.MaskStudent(l.masker, id)
-	if err != nil || masked == "" || l.seen[value.StoredID(id)] {
-		return err
-	}
-	l.seen[value.StoredID(id)] = true
-	l.ids = append(l.ids, id)
-	return nil
-}
-
 // quoteFirstNames lists up to maxNamedStudents names, and counts the others.
-func quoteFirstNames(names []string) string {
+func quoteFirstNames(names []string) string { return quoteNames(names, maxNamedStudents) }
+
+// quoteNames lists up to limit names, and counts the others.
+func quoteNames(names []string, limit int) string {
 	var quoted []string
-	for _, name := range names[:min(len(names), maxNamedStudents)] {
+	for _, name := range names[:min(len(names), limit)] {
 		quoted = append(quoted, fmt.Sprintf("%q", name))
 	}
 	text := strings.Join(quoted, ", ")

@@ -15,7 +15,21 @@ var studentListCases = []struct{ name, text, column, want, wantErr string }{
 	{name: "UTF-16", text: "\xff\xfea\x00\r\x00\n\x00\xe9\x00", want: "a+é"},
 	{name: "Windows-1252", text: "ren\xe9e\rben\r", want: "renée+ben"},
 	{name: "spellings", text: "id\n12\n12.0\n012\n", want: "12+012"},
-	{name: "quotes and empty cells", text: "\"a,b\";;\n;;\nauth0|7;;\n", want: "a,b+auth0|7"},
+	{name: "quotes and empty cells", text: "\"a,b\";;\n;;\nben;;\n", want: "a,b+ben"},
+	{name: "separator line", text: "sep=;\nada\nben\n", want: "ada+ben"},
+	{name: "mixed IDs", text: "ada\nben\nguest-41\n", want: "ada+ben+guest-41"},
+	{name: "mixed IDs after a code", text: "guest-41\nada\nben\n", want: "guest-41+ada+ben"},
+	{name: "addresses", text: "ada@x.org\n-5\n7\n", want: "ada@x.org+-5+7"},
+	{name: "names", text: "Ada Lovelace\nBen O'Neill\n", want: "Ada Lovelace+Ben O'Neill"},
+	{name: "xAPI accounts", text: "https://lms/ / 7\nsite / ada\n", want: "https://lms/ / 7+site / ada"},
+	{name: "bars and spaces below a header", text: "student\nauth0|7\npupil 8\n", want: "auth0|7+pupil 8"},
+	{name: "quoted IDs", text: "\"auth0|7\"\n\"(3 rows)\"\n\"--\"\n", want: "auth0|7+(3 rows)+--"},
+	{name: "quoted header as an ID", text: "student\n\"student\"\n", want: "student"},
+	{name: "sqlite3 with a named column", text: "user_id|seen\n4|2024\n", column: "user_id", want: "4"},
+	{name: "psql -t", text: "       4\n       7\n\n", want: "4+7"},
+	{name: "pandas CSV", text: ",user_id\n0,4\n1,7\n", want: "4+7"},
+	{name: "pandas CSV with semicolons", text: ";user_id\n0;4\n1;7\n", want: "4+7"},
+	{name: "empty cells in a table", text: "student,name,,\n4,Ada,,\n,Ben,,\n", want: "4"},
 	{name: "an ID like a header", text: "student\nada\nuser\nben\n", want: "ada+user+ben"},
 	{name: "a title or an ID", text: "Leavers\nuser\nben\n", wantErr: "ids.csv, line 2"},
 	{name: "a title", text: "Leavers\nuser\nben\n", column: "user", want: "ben"},
@@ -52,6 +66,9 @@ func TestParseStudentList_ReadsFilesAsPeopleSaveThem(t *testing.T) {
 
 func FuzzParseStudentList_GivesSafeAndDistinctFileNames(f *testing.F) {
 	for _, test := range studentListCases {
+		f.Add(test.text)
+	}
+	for _, test := range doubtfulLists {
 		f.Add(test.text)
 	}
 	f.Add("ada\nAda\n../../x\na/b\na_b\na\\b\n..\n" + strings.Repeat("x", 300))
