@@ -16,15 +16,15 @@ import (
 // Advice for a rejected list.
 const (
 	adviseHeader = `begin the file with the line "student"`
-	adviseLayout = "save only the IDs, one per line, or save the table as CSV with a header. " +
-		"If this is an ID, list one ID per line and put this one in double quotes"
+	adviseQuotes = "If this is an ID, list one ID per line and put this ID in double quotes"
+	adviseLayout = "save only the IDs, one per line, or save the table as CSV with a header. " + adviseQuotes
 )
 
 // checkNotLayout returns an error if an unquoted value may belong to the layout of a printed table. column is the name in
 // the header, or "".
 func checkNotLayout(text, column string) error {
 	if column != "" && strings.EqualFold(text, column) {
-		return fmt.Errorf("%q repeats the header: delete this line. If it is an ID, list one ID per line and put this one in double quotes", text)
+		return fmt.Errorf("%q repeats the header: delete this line. %s", text, adviseQuotes)
 	}
 	if isLayout(text) {
 		return fmt.Errorf("%q looks like part of a printed table or a note, not like an ID: %s", text, adviseLayout)
