@@ -98,7 +98,7 @@ func (p *program) printErasure(c *cli.Context, ids []string, r wire.ForgottenRep
 		return nil
 	}
 	if c.Bool("wait") {
-		p.printf("nothing of %s is left, except in any files and nodes that the certificate names\n", names)
+		p.printf("erased: %s. The certificate names the files and nodes that may still have data, and what it does not cover.\n", names)
 		return nil
 	}
 	p.printf("forgotten: %s. The data is being erased; run \"cohort student forgotten\" to see the progress.\n", names)
@@ -218,6 +218,7 @@ func (p *program) awaitErasure(ctx context.Context, api *client.Client, students
 		if r, err = api.Forgotten(ctx); err != nil {
 			return r, err
 		}
+		pause := time.Duration(min(1+len(r.Students)/1000, 30)) * time.Second // each response lists all erasures, also finished ones
 		r.Students = slices.DeleteFunc(r.Students, func(s *wire.ForgottenStudent) bool { return !isAwaited[s.ID] })
 		erased := slices.DeleteFunc(slices.Clone(r.Students), func(s *wire.ForgottenStudent) bool { return s.Erased == 0 })
 		if len(erased) != reported {
@@ -234,7 +235,6 @@ func (p *program) awaitErasure(ctx context.Context, api *client.Client, students
 			p.err.printf("%s\n", text)
 			said = text
 		}
-		pause := time.Duration(min(1+len(students)/1000, 30)) * time.Second // each response lists all students
 		if !sleep.For(ctx, pause) {
 			return r, ctx.Err()
 		}

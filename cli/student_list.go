@@ -12,8 +12,7 @@ import (
 )
 
 const (
-	// maxStudentListBytes is enough for 1.8 million UUIDs. The list is parsed in memory.
-	maxStudentListBytes = 64 << 20
+	maxStudentListBytes = 256 << 20
 	// previewedStudents is the number of IDs that are shown as they were read.
 	previewedStudents = 5
 	// maxNamedStudents is the number of students above which messages summarise them.
@@ -48,7 +47,7 @@ func (p *program) readStudentList(c *cli.Context) ([]string, error) {
 	}
 	name, data, err := p.readFileOrStdin(c.Context, c.String("file"))
 	if errors.Is(err, errFileTooLarge) {
-		return nil, usagef("--file: %v: check that it is the list of students, and save only their IDs or split the list", err)
+		return nil, fmt.Errorf("--file: %w: check that it is the list of students, and save only their IDs or split the list", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--file: %w", err)

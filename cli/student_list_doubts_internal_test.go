@@ -38,11 +38,11 @@ var doubtfulLists = []struct{ name, text, column, wantErr string }{
 	{name: "full-width digits", text: "7\n１００４\n", wantErr: "line 2"},
 }
 
-// expectUsageError checks that err has the exit code of a usage error, and that its text contains part.
-func expectUsageError(t *testing.T, err error, part string) {
+// expectRejection checks that err is not nil, and that its text contains part.
+func expectRejection(t *testing.T, err error, part string) {
 	t.Helper()
-	if got := exitCode(err, nil); got != exitUsage {
-		t.Fatalf("exit code = %d (%v), want %d", got, err, exitUsage)
+	if err == nil {
+		t.Fatalf("got no error, want one with %q", part)
 	}
 	if !strings.Contains(err.Error(), part) {
 		t.Errorf("error = %q, want it to contain %q", err, part)
@@ -54,7 +54,7 @@ func TestParseStudentList_RejectsDoubtfulText(t *testing.T) {
 	for _, test := range doubtfulLists {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := parseStudentList(t.Context(), "ids.txt", []byte(test.text), test.column)
-			expectUsageError(t, err, test.wantErr)
+			expectRejection(t, err, test.wantErr)
 		})
 	}
 }
@@ -74,7 +74,7 @@ func TestParseStudentList_RejectsHiddenRows(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = parseStudentList(t.Context(), "ids.xlsx", data.Bytes(), "")
-	expectUsageError(t, err, `row 3 of the sheet "Sheet1"`)
+	expectRejection(t, err, `row 3 of the sheet "Sheet1"`)
 }
 
 func TestDescribeAllUnseen_WarnsOnlyIfNoStudentIsKnown(t *testing.T) {

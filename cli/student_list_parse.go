@@ -4,13 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
 
-	"cohort/dataplane"
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
@@ -39,7 +37,7 @@ type listLine struct {
 }
 
 // parseStudentList parses one ID per line, or a table with a header in any format that an import reads. column may be
-// empty. It returns a usage error for a list whose meaning is in doubt.
+// empty. It returns an error for a list whose meaning is in doubt.
 func parseStudentList(ctx context.Context, name string, data []byte, column string) (*studentList, error) {
 	if detect.ArePositions([schema.NumFields]string{schema.FieldStudent: column}) {
 		return nil, usagef("--column %s may be a position or a name: give the column a name in the first row of %s, such as \"student\"",
@@ -59,11 +57,7 @@ func parseStudentList(ctx context.Context, name string, data []byte, column stri
 		return list, list.addLines(name, lines)
 	}
 	open := func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil }
-	err := list.addTable(ctx, decode.File{Name: name, Open: open, SingleTable: true})
-	if _, isInput := errors.AsType[*dataplane.InputError](err); isInput {
-		return nil, usagef("%v", err)
-	}
-	return list, err
+	return list, list.addTable(ctx, decode.File{Name: name, Open: open, SingleTable: true})
 }
 
 // singleCell matches a line with one quoted or unquoted cell. Spreadsheets may add empty cells.

@@ -36,6 +36,7 @@ data:
 model: {kind: rekt}
 train: {epochs: 1}
 register: {model: tutor, promote: true}
+deploy: {replicas: 1}
 gates: {auc: 0, accuracy: 0, improvement: 0}
 `
 
