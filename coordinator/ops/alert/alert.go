@@ -30,7 +30,8 @@ type Facts struct {
 	WrongKeys    map[string][]string         // items that probably have a wrong answer key, by model
 	Live         map[string][]wire.LiveDay   // the last week's daily figures, by model
 
-	BlockingVersions []wire.BlockingVersion // model versions that block an erasure
+	// BlockingReasons describes the model versions that delay the certificates of some erased students. It may be nil.
+	BlockingReasons func(students []*wire.ForgottenStudent) []string
 }
 
 // FlapWindow is the period in which leader changes are counted.

@@ -30,28 +30,27 @@ func findOverdueErasures(in Input, delay int64, isOpen bool) []problem {
 // describeCertificateBlockers says why overdue erasures have no certificate. The files of an erasure are overdue if it was requested
 // by the time requestedBy. So are its models, unless it has a deadline of its own.
 func describeCertificateBlockers(in Input, requestedBy int64) []string {
-	var students []*wire.ForgottenStudent
-	uncertified := map[string]bool{}
+	var unfinished, uncertified []*wire.ForgottenStudent
 	for _, s := range in.View.ErasureSummary(nil).Uncertified {
 		areFilesDue := s.Requested <= requestedBy
 		isCertificateDue := areFilesDue
 		if s.Deadline != 0 {
 			isCertificateDue = s.Deadline <= in.Now
 		}
-		if areFilesDue || isCertificateDue {
-			students = append(students, s)
+		if s.Erased == 0 && (areFilesDue || isCertificateDue) {
+			unfinished = append(unfinished, s)
 		}
 		if isCertificateDue {
-			uncertified[s.ID] = true
+			uncertified = append(uncertified, s)
 		}
 	}
-	blockers := describeFileBlockers(in.View, students)
+	blockers := describeFileBlockers(in.View, unfinished)
 	if len(uncertified) == 0 {
 		return blockers
 	}
-	for _, version := range in.Facts.BlockingVersions {
-		if slices.ContainsFunc(version.Records, func(id string) bool { return uncertified[id] }) {
-			blockers = append(blockers, shortenLine(version.Reason))
+	if in.Facts.BlockingReasons != nil {
+		for _, reason := range in.Facts.BlockingReasons(uncertified) {
+			blockers = append(blockers, shortenLine(reason))
 		}
 	}
 	if len(blockers) == 0 {
@@ -60,13 +59,11 @@ func describeCertificateBlockers(in Input, requestedBy int64) []string {
 	return blockers
 }
 
-// describeFileBlockers says why files still contain some of the students. It returns nil if all files are replaced.
+// describeFileBlockers says why files still contain the students of unfinished erasures. It returns nil if there are none.
 func describeFileBlockers(v View, students []*wire.ForgottenStudent) (blockers []string) {
 	var requests []int64
 	for _, s := range students {
-		if s.Erased == 0 {
-			requests = append(requests, s.Requested)
-		}
+		requests = append(requests, s.Requested)
 	}
 	if len(requests) == 0 {
 		return nil

@@ -2,6 +2,7 @@ package alert_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +34,16 @@ func (w *world) replaceFiles(record string) (certify func()) {
 	w.must(wire.CmdErase, wire.Erase{Students: []string{record}})
 	c := wire.PutErasures{Erasures: []wire.StudentErasure{{Student: record, Erased: w.now}}}
 	return func() { w.must(wire.CmdPutErasures, c) }
+}
+
+// blockCertificate makes the version latin@3 delay the certificate of an erasure.
+func (w *world) blockCertificate(record string) {
+	w.facts.BlockingReasons = func(students []*wire.ForgottenStudent) []string {
+		if slices.ContainsFunc(students, func(s *wire.ForgottenStudent) bool { return s.ID == record }) {
+			return []string{"latin@3 is in production"}
+		}
+		return nil
+	}
 }
 
 // expectBlocker checks that the first incident is still open, that it names the blocker, and that neither time nor a
@@ -92,10 +103,10 @@ func TestErasureOverdue_StaysOpenUntilEveryStepIsDone(t *testing.T) {
 	w.expectBlocker("files")
 
 	certify := w.replaceFiles("record-1")
-	w.facts.BlockingVersions = []wire.BlockingVersion{{Reason: "latin@3 is in production", Records: []string{"record-1"}}}
+	w.blockCertificate("record-1")
 	w.expectBlocker("latin@3")
 
-	w.facts.BlockingVersions = nil
+	w.facts.BlockingReasons = nil
 	w.expectBlocker("certificate")
 
 	certify()
@@ -113,7 +124,7 @@ func TestErasureOverdue_IgnoresRecentErasures(t *testing.T) {
 	certify := w.replaceFiles("record-1")
 	w.after(25 * time.Hour)
 	w.requestErasure("record-2")
-	w.facts.BlockingVersions = []wire.BlockingVersion{{Reason: "latin@3 is in production", Records: []string{"record-2"}}}
+	w.blockCertificate("record-2")
 	w.expectBlocker("certificate")
 	certify()
 	w.look()
@@ -141,7 +152,7 @@ func TestErasureOverdue_FollowsTheDeadline(t *testing.T) {
 		w.node("w1")
 		record := wire.ForgottenStudent{ID: "record-1", Salt: []byte("salt"), Requested: w.now, Deadline: w.now + deadline.Milliseconds()}
 		w.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{record}})
-		w.facts.BlockingVersions = []wire.BlockingVersion{{Reason: "latin@3 is in production", Records: []string{record.ID}}}
+		w.blockCertificate(record.ID)
 		if blocker != "files" {
 			w.replaceFiles(record.ID)
 		}

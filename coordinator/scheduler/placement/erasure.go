@@ -3,6 +3,7 @@ package placement
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -91,14 +92,10 @@ func hasTraffic(v *state.View, version *wire.ModelVersion) bool {
 
 // DueErasures returns up to limit erased students whose certificates can be issued now.
 func DueErasures(v *state.View, limit int) (due []*wire.ForgottenStudent) {
-	isBlocked := map[string]bool{}
-	for _, version := range BlockingVersions(v) {
-		for _, id := range version.Records {
-			isBlocked[id] = true
-		}
-	}
+	blockers := findBlockers(v)
 	for _, student := range v.ErasureSummary(nil).Uncertified {
-		if student.Erased != 0 && !isBlocked[student.ID] {
+		delays := func(b blocker) bool { return b.delays(student) }
+		if student.Erased != 0 && !slices.ContainsFunc(blockers, delays) {
 			due = append(due, student)
 		}
 		if len(due) == limit {

@@ -49,9 +49,18 @@ func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
 			if d := cmp.Diff(c.want, got); d != "" {
 				t.Errorf("blocked records (-want +got):\n%s", d)
 			}
-			for _, s := range students[:2] {
-				if _, missing := placement.LearnedModels(h.s.Read(), s); slices.Contains(blocked, s.ID) != (len(missing) > 0) {
+			due := placement.DueErasures(h.s.Read(), len(students))
+			for k, s := range students[:2] {
+				_, missing := placement.LearnedModels(h.s.Read(), s)
+				waits := len(missing) > 0
+				if slices.Contains(blocked, s.ID) != waits {
 					t.Errorf("got the blocked records %v, but the certificate of %s waits for %q", blocked, s.ID, missing)
+				}
+				if isDue := slices.Contains(due, s); isDue == waits {
+					t.Errorf("the certificate of %s is due: %t, want %t", s.ID, isDue, !waits)
+				}
+				if reasons := placement.BlockingReasons(h.s.Read(), students[k:k+1]); len(reasons) != len(missing) {
+					t.Errorf("reasons for %s = %q, want one for each of %q", s.ID, reasons, missing)
 				}
 			}
 		})
