@@ -87,13 +87,18 @@ func (v *View) summariseErasures() *ErasureSummary {
 		}
 	}
 	slices.SortStableFunc(s.finished, func(a, b *wire.ForgottenStudent) int { return cmp.Compare(a.ModifyIndex, b.ModifyIndex) })
-	for _, record := range s.finished {
-		if _, hasLookup := v.ErasureLookup(record.ID); hasLookup {
-			s.OldestLookup = record.ModifyIndex
-			break
+	s.OldestLookup = v.findOldestLookup()
+	return s
+}
+
+func (v *View) findOldestLookup() (index uint64) {
+	for lookup := range eachRecord[wire.ErasureLookup](v, tableLookups, "id") {
+		record := firstRecord[wire.ForgottenStudent](v.txn, tableForgotten, "id", lookup.ID)
+		if record.Erased != 0 && (index == 0 || record.ModifyIndex < index) {
+			index = record.ModifyIndex
 		}
 	}
-	return s
+	return index
 }
 
 // digestErasures hashes the fields that wire.NewForgottenSet reads. A Raft index could not identify the set, because a restore
