@@ -131,6 +131,23 @@ func TestErasureOverdue_IgnoresRecentErasures(t *testing.T) {
 	w.expect()
 }
 
+func TestErasureOverdue_IgnoresDisksThatLackOnlyARecentErasure(t *testing.T) {
+	t.Parallel()
+	w := newErasingWorld(t)
+	w.facts.Coordinators = []wire.Coordinator{{ID: "c1", Raft: "c1:1", Alive: true}}
+	certify := w.replaceFiles("record-1")
+	certify()
+	w.must(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: "c1", Through: w.s.Read().ErasedThrough()})
+	w.after(25 * time.Hour)
+	w.requestErasure("record-2")
+	certify = w.replaceFiles("record-2")
+	certify()
+	w.after(time.Hour)
+	w.expect()
+	w.after(24 * time.Hour)
+	w.expectBlocker("coordinator c1")
+}
+
 func TestErasureOverdue_GivesNewCoordinatorTimeToClean(t *testing.T) {
 	t.Parallel()
 	w := newErasingWorld(t)

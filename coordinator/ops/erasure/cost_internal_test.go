@@ -25,6 +25,27 @@ func (l *leader) finishErasures(count int) {
 	}
 	l.apply(wire.CmdPutErasures, certificates)
 	l.apply(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: "c1", Through: l.State.Read().ErasedThrough()})
+	l.updateProgress(l.t.Context())
+}
+
+func TestUpdateProgress_DropsALookupOnceEveryDiskIsClean(t *testing.T) {
+	t.Parallel()
+	l := newLeader(t, wire.FeatureLevel)
+	ada := match{StudentToForget: wire.StudentToForget{Student: "ada"}}
+	l.apply(wire.CmdForgetStudents, l.commandOf(l.State.Read(), []match{ada}, nil))
+	records := pendingStudents(l.State.Read())
+	expectLookup := func(when string, want bool) {
+		t.Helper()
+		l.updateProgress(t.Context())
+		if _, got := l.State.Read().ErasureLookup(records[0]); got != want {
+			t.Errorf("%s: the lookup exists: %t, want %t", when, got, want)
+		}
+	}
+	expectLookup("after the request", true)
+	l.apply(wire.CmdErase, wire.Erase{Students: records})
+	expectLookup("after the pass", true)
+	l.apply(wire.CmdCleanedDisk, wire.CleanedDisk{Coordinator: "c1", Through: l.State.Read().ErasedThrough()})
+	expectLookup("after the cleanup", false)
 }
 
 // Reading a list of records allocates, so allocations measure the work without a clock.
@@ -38,8 +59,7 @@ func TestFrequentWork_DoesNotReadFinishedErasures(t *testing.T) {
 			IsDiskClean(v, "c1", v.Index())
 			placement.DueErasures(v, 1)
 			listIfChanged(v, v.ErasureSummary(nil).Digest)
-			_, err := l.cleanedEverywhere(v)
-			l.check(err)
+			l.updateProgress(t.Context())
 		})
 	}
 	few := countAllocations(1)

@@ -10,24 +10,28 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-// followProgress runs on the leader. It exports progress metrics, and deletes the wire.ErasureLookup records and leftovers of
-// finished erasures.
+// followProgress calls updateProgress every second, while this coordinator is the leader.
 func (s *Service) followProgress(ctx context.Context) {
 	defer s.metrics.students.Reset()
 	for sleep.For(ctx, time.Second) {
-		v := s.State.Read()
-		cleaned, err := s.cleanedEverywhere(v)
-		if err != nil {
-			continue // the coordinator is shutting down
-		}
-		erasures := v.ErasureSummary(nil)
-		s.metrics.students.WithLabelValues("rewriting").Set(float64(len(erasures.Unfinished)))
-		s.metrics.students.WithLabelValues("cleaning_disks").Set(float64(len(erasures.FinishedAfter(cleaned))))
-		if erasures.OldestLookup != 0 && erasures.OldestLookup <= cleaned {
-			s.Try(ctx, wire.CmdDropErasureLookups, wire.DropErasureLookups{Through: cleaned})
-		}
-		s.dropLeftovers(ctx, v, cleaned)
+		s.updateProgress(ctx)
 	}
+}
+
+// updateProgress exports progress metrics, and deletes the wire.ErasureLookup records and leftovers of finished erasures.
+func (s *Service) updateProgress(ctx context.Context) {
+	v := s.State.Read()
+	cleaned, err := s.cleanedEverywhere(v)
+	if err != nil {
+		return // the coordinator is shutting down
+	}
+	erasures := v.ErasureSummary(nil)
+	s.metrics.students.WithLabelValues("rewriting").Set(float64(len(erasures.Unfinished)))
+	s.metrics.students.WithLabelValues("cleaning_disks").Set(float64(len(erasures.FinishedAfter(cleaned))))
+	if erasures.OldestLookup != 0 && erasures.OldestLookup <= cleaned {
+		s.Try(ctx, wire.CmdDropErasureLookups, wire.DropErasureLookups{Through: cleaned})
+	}
+	s.dropLeftovers(ctx, v, cleaned)
 }
 
 // dropLeftovers empties the list of leftovers once every disk is clean. cleaned is the result of cleanedEverywhere.
