@@ -16,6 +16,7 @@ import (
 // findAffectedVersions finds the model versions that were trained on erased students. For each version it determines the
 // remaining data, which is the training data without those students, and whether the weights can be dropped.
 func (f *finder) findAffectedVersions(ctx context.Context) error {
+	twins := findTwinRecords(f.view)
 	for _, v := range f.view.AllVersions() {
 		if j, ok := f.view.Job(nil, v.Job); !v.HasWeights() || (ok && isReading(j)) {
 			continue // an unfinished job may still promote the version
@@ -31,6 +32,7 @@ func (f *finder) findAffectedVersions(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read the data of model %s@%d: %w", v.Model, v.Version, err)
 		}
+		l.Students = twins.addTo(l.Students, v)
 		if f.keepsWeights(v, l) {
 			l.DropWeights = false
 			f.keptWeights[v.Weights] = true
