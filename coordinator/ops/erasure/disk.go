@@ -68,13 +68,19 @@ func (s *Service) cleanDisk(ctx context.Context) {
 	}
 }
 
-// removeFiles removes the blobs that the state lists as erased.
-func (s *Service) removeFiles(v *state.View) error {
+// removeFiles removes the blobs that the state lists as erased, unless it has done so since the list last changed. The list only
+// grows, and a cleanup is retried for up to an hour.
+func (s *Service) removeFiles(v *state.View, done *cleanedSteps) error {
+	if done.files != nil && !done.files.HasFired() {
+		return nil
+	}
 	for _, hash := range v.ErasedFiles() {
 		if err := s.RemoveBlob(hash); err != nil {
 			return err
 		}
 	}
+	done.files = &state.Watch{}
+	v.WatchErased(done.files)
 	return nil
 }
 
@@ -82,18 +88,19 @@ func (s *Service) removeFiles(v *state.View) error {
 type cleanedSteps struct {
 	through   uint64
 	succeeded map[int]bool // by the step's index
+	files     *state.Watch // fires when erased files may have been added since their removal; nil before that
 	leftovers *uint64      // state.View.LeftoversThrough when the last leftover was removed; nil before that
 }
 
 // cleanOnce tries all cleanup work that remains, and reports the disk as clean if nothing has failed.
 func (s *Service) cleanOnce(ctx context.Context, v *state.View, done *cleanedSteps) error {
-	filesErr := s.removeFiles(v)
+	filesErr := s.removeFiles(v, done)
 	through := v.ErasedThrough()
 	if through == 0 || cleanedThrough(v, s.ID, s.Disk.Compacted()) >= through {
 		return filesErr
 	}
 	if done.through != through {
-		*done = cleanedSteps{through: through, succeeded: map[int]bool{}}
+		*done = cleanedSteps{through: through, succeeded: map[int]bool{}, files: done.files}
 	}
 	stepsErr := s.runSteps(ctx, v, done)
 	if err := errors.Join(filesErr, stepsErr); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
 )
 
 // fakeDisk counts the calls of its steps, of which one may fail. Its Raft log was never compacted.
@@ -81,6 +82,37 @@ func TestCleanOnce_RunsStepsIndependently(t *testing.T) {
 		l.check(l.cleanOnce(t.Context(), l.State.Read(), &done))
 		if disk.calls["compaction"] != 1 || disk.calls["report"] != 1 {
 			t.Errorf("%+v: got the calls %v, want one compaction and one report", c, disk.calls)
+		}
+	}
+}
+
+// countedRemovals is a store that counts the removals of blobs.
+type countedRemovals struct {
+	lake.Blobs
+	count int
+}
+
+func (c *countedRemovals) Remove(string) error {
+	c.count++
+	return nil
+}
+
+func TestCleanOnce_RemovesErasedFilesOncePerChange(t *testing.T) {
+	t.Parallel()
+	l, _ := newCleaningLeader(t, "blobs")
+	store := &countedRemovals{Blobs: l.Blobs}
+	l.Blobs = store
+	var done cleanedSteps
+	for k, file := range []string{"first", "second"} {
+		l.apply(wire.CmdErase, wire.Erase{Removed: []string{lake.Hash([]byte(file))}})
+		store.count = 0
+		for range 3 {
+			if l.cleanOnce(t.Context(), l.State.Read(), &done) == nil {
+				t.Fatal("the disk counts as clean")
+			}
+		}
+		if want := k + 1; store.count != want {
+			t.Errorf("after the %s file: got %d removals, want %d", file, store.count, want)
 		}
 	}
 }
