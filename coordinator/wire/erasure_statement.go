@@ -11,7 +11,8 @@ import (
 // that followed its snapshot.
 const certificateScope = "This certificate describes the cluster's records and data at the time of signing." +
 	" It may omit model versions whose weights were deleted earlier, and versions and exports that a restored cluster does not know." +
-	" It does not cover backups, the cluster's sources, exported models, the nodes' own logs, or the disks of nodes that are down or removed." +
+	" It does not cover backups, the cluster's sources, exported models, the nodes' own logs," +
+	" or the disks of nodes that are down or removed." +
 	" Aggregate statistics and hashed ids remain." +
 	" This certificate covers only this id." +
 	" Older copies of the student's answers under a former id, for example from before accounts were merged, need their own erasure."
@@ -25,11 +26,11 @@ func (c *ErasureCertificate) describeRemoval() []string {
 	day := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateOnly) }
 	exception := ""
 	if len(c.Kept)+len(c.Unsearched)+len(c.Lost) > 0 || c.MLflowUnsearched {
-		exception = ", except from the files that this certificate lists"
+		exception = ", except as stated below"
 	}
 	return []string{
 		fmt.Sprintf("Erasure of the student with this id was requested on %s.", day(c.Requested)),
-		fmt.Sprintf("On %s, the cluster finished removing the student's records from the data that it uses%s.", day(c.Erased), exception),
+		fmt.Sprintf("On %s, the cluster finished removing any records with this id from the data that it uses%s.", day(c.Erased), exception),
 	}
 }
 
@@ -99,7 +100,7 @@ func (c *ErasureCertificate) describeRemains() (sentences []string) {
 	addCount(len(c.Lost), "Lost files that could not be searched (listed as lost)")
 	addCount(len(c.Kept), "Jobs with files that may contain the student, and that stay until the jobs are deleted (listed as kept)")
 	addCount(len(c.UncleanNodes)+c.MoreUncleanNodes,
-		"Nodes that had not yet reported the removal of unused copies from their disks (listed as unclean_nodes)")
+		"Nodes that had not yet reported the removal of unused copies of erased data from their disks (listed as unclean_nodes)")
 	if c.MLflowUnsearched {
 		sentences = append(sentences, "The runs and artifacts of MLflow's clients could not be searched, and are still stored. "+
 			"The cluster does not serve them until their journal is restored and the student is erased from it.")

@@ -24,7 +24,7 @@ func TestErasureCertificate_DoesNotListSharedWeightsAsDeleted(t *testing.T) {
 
 func TestErasureCertificate_ClaimsOnlyWhatTheClusterFound(t *testing.T) {
 	t.Parallel()
-	const exception = "except from the files that this certificate lists"
+	const exception = "except as stated below"
 	trained := []wire.CleanedModel{{Model: "tutor", Forgotten: []wire.ForgottenVersion{{Version: 2}}}}
 	for _, test := range []struct {
 		name        string

@@ -24,7 +24,8 @@ func findBlockers(v *state.View) (blockers []blocker) {
 		affected := slices.DeleteFunc(v.Versions(nil, m.Name), func(version *wire.ModelVersion) bool { return version.Remaining == nil })
 		for _, version := range affected {
 			if reason := whyWeightsRemain(v, version); reason != "" {
-				blockers = append(blockers, blocker{version: version, reason: reason, isProduction: version.Version == m.Production, affected: affected})
+				isProduction := version.Version == m.Production
+				blockers = append(blockers, blocker{version: version, reason: reason, isProduction: isProduction, affected: affected})
 			}
 		}
 	}
