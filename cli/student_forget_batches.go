@@ -97,7 +97,8 @@ func checkAllSeen(found []wire.FoundStudent) error {
 			"no data was found for student %q, so nothing was erased; pass --unseen to exclude this ID from future data anyway", unseen[0])}
 	}
 	return &exitError{code: exitNotFound, text: fmt.Sprintf(
-		"no data was found for %s of %s, so nothing was erased: %s; pass --unseen to exclude these IDs from future data anyway",
+		"no data was found for %s of %s, so nothing was erased: %s. Check the IDs. If they are right, "+
+			"pass --unseen to erase them anyway",
 		groupDigits(len(unseen)), plural(len(found), "student"), quoteFirstNames(unseen))}
 }
 
@@ -111,7 +112,7 @@ func describeAllUnseen(found []wire.FoundStudent) string {
 	if len(found) == 1 {
 		subject = fmt.Sprintf("the student ID %q has no data", found[0].Student)
 	}
-	return subject + ", so this erasure only rejects future data. If you expected data, check that your application uses the same IDs"
+	return subject + ". If you expected data, check that your application uses the same IDs"
 }
 
 // summariseFound describes the data of many students in one line.

@@ -54,7 +54,7 @@ func checkNotColumns(text string) error {
 }
 
 // formattedNumber matches a number with thousands separators or in full-width digits.
-var formattedNumber = regexp.MustCompile(`^(\d{1,3}(,\d{3})+|[０-９]+)$`)
+var formattedNumber = regexp.MustCompile(`^(\d{1,3}([,'’ \x{a0}\x{202f}]\d{3})+|[０-９]+)$`)
 
 // checkNotFormatted returns an error for a number such as 1,004, which does not match the student 1004. Quotes do not remove the
 // doubt, because spreadsheets add them.
@@ -69,17 +69,20 @@ func checkNotFormatted(id string) error {
 var columnName = regexp.MustCompile(`(?i)(^|[ _-])(id|no|number|name|login|e?mail|account|pupil|student|user)s?$`)
 
 // checkNotHeader returns an error if the first ID of a list without a header may be a title or an unknown column name. That
-// is the case if it has only words, and either ends like a column name or is unlike most other IDs.
+// is the case if it ends like a column name, if it has only words and is unlike most other IDs, or if only the others are numbers.
 func checkNotHeader(ids []string) error {
 	first := formOf(ids[0])
+	others := ids[1:]
 	unlike := 0
-	for _, id := range ids[1:] {
+	for _, id := range others {
 		if formOf(id) != first {
 			unlike++
 		}
 	}
-	mayBeHeader := columnName.MatchString(ids[0]) || 2*unlike > len(ids[1:])
-	if first.isCode || !mayBeHeader {
+	isUnlike := !first.isCode && 2*unlike > len(others)
+	isWord := hasLetter(ids[0]) && !strings.Contains(ids[0], "@")
+	isAboveNumbers := isWord && len(others) > 0 && !slices.ContainsFunc(others, hasLetter)
+	if !columnName.MatchString(ids[0]) && !isUnlike && !isAboveNumbers {
 		return nil
 	}
 	return fmt.Errorf("%q may be a header or an ID. If it is the header, pass --column %[1]q. If it is an ID, %s", ids[0], adviseHeader)
@@ -102,3 +105,5 @@ func formOf(text string) idForm {
 func joinIDParts(text string) string { return strings.ReplaceAll(text, " / ", "/") }
 
 func isLetterOrDigit(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+
+func hasLetter(text string) bool { return strings.ContainsFunc(text, unicode.IsLetter) }

@@ -33,6 +33,10 @@ var doubtfulLists = []struct{ name, text, column, wantErr string }{
 	{name: "title", text: "Our leavers\nada\nben\n", wantErr: "line 1"},
 	{name: "repeated header", text: "student\nada\nStudent\nben\n", wantErr: "line 3"},
 	{name: "role instead of a header", text: "4,student\n7,admin\n", wantErr: "--column"},
+	{name: "column name with a digit", text: "auth0_id\na4\nb7\n", wantErr: "line 1"},
+	{name: "code above numbers", text: "Column1\n4\n7\n", wantErr: "line 1"},
+	{name: "two sparse columns", text: "4,\n,9\n7,\n", wantErr: "--column"},
+	{name: "space between thousands", text: "student\n1\u00a0004\n", wantErr: "line 2"},
 	{name: "column position", text: "4|1\n7|0\n", column: "1", wantErr: "position"},
 	{name: "thousands separator", text: "student\n\"1,004\"\n", wantErr: "line 2"},
 	{name: "full-width digits", text: "7\n１００４\n", wantErr: "line 2"},
@@ -91,7 +95,7 @@ func TestDescribeAllUnseen_WarnsOnlyIfNoStudentIsKnown(t *testing.T) {
 		{name: "one already erased", found: []wire.FoundStudent{unseen, {Forgotten: true}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got, _, _ := strings.Cut(describeAllUnseen(test.found), ",")
+			got, _, _ := strings.Cut(describeAllUnseen(test.found), ".")
 			if got != test.want {
 				t.Errorf("warning begins with %q, want %q", got, test.want)
 			}

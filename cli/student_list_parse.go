@@ -33,6 +33,7 @@ type studentList struct {
 type listLine struct {
 	text     string // without quotes and surrounding spaces
 	number   int    // 1-based
+	column   int    // number of empty cells before the text
 	isQuoted bool
 }
 
@@ -40,7 +41,7 @@ type listLine struct {
 // empty. It returns an error for a list whose meaning is in doubt.
 func parseStudentList(ctx context.Context, name string, data []byte, column string) (*studentList, error) {
 	if detect.ArePositions([schema.NumFields]string{schema.FieldStudent: column}) {
-		return nil, usagef("--column %s may be a position or a name: give the column a name in the first row of %s, such as \"student\"",
+		return nil, usagef("--column %s may be a position or a name: give %s a header row, with \"student\" over the IDs",
 			column, name)
 	}
 	list := &studentList{column: column, seen: map[string]bool{}, masker: mask.New(nil)}
@@ -61,7 +62,7 @@ func parseStudentList(ctx context.Context, name string, data []byte, column stri
 }
 
 // singleCell matches a line with one quoted or unquoted cell. Spreadsheets may add empty cells.
-var singleCell = regexp.MustCompile(`^[\s,;]*(?:"((?:[^"]|"")*)"|([^",;\x00-\x1f]*))[\s,;]*$`)
+var singleCell = regexp.MustCompile(`^([\s,;]*)(?:"((?:[^"]|"")*)"|([^",;\x00-\x1f]*))[\s,;]*$`)
 
 // splitSingleColumn returns the non-empty lines. ok is false unless data is text with a single column.
 func splitSingleColumn(data []byte) (lines []listLine, ok bool) {
@@ -77,11 +78,17 @@ func splitSingleColumn(data []byte) (lines []listLine, ok bool) {
 		if match == nil {
 			return nil, false
 		}
-		cell := strings.TrimSpace(strings.ReplaceAll(match[1], `""`, `"`) + match[2])
+		indent, quoted, plain := match[1], match[2], match[3]
+		cell := strings.TrimSpace(strings.ReplaceAll(quoted, `""`, `"`) + plain)
 		namesSeparator := number == 1 && cell == "sep=" // Excel does not show the line sep=;
-		if value.Name(cell) != "" && !namesSeparator {
-			lines = append(lines, listLine{text: cell, number: number, isQuoted: match[1] != ""})
+		if value.Name(cell) == "" || namesSeparator {
+			continue
 		}
+		column := strings.Count(indent, ",") + strings.Count(indent, ";") + strings.Count(indent, "\t")
+		if len(lines) > 0 && column != lines[0].column {
+			return nil, false
+		}
+		lines = append(lines, listLine{text: cell, number: number, column: column, isQuoted: quoted != ""})
 	}
 	return lines, true
 }
@@ -135,8 +142,8 @@ func (l *studentList) addTable(ctx context.Context, file decode.File) error {
 		}
 		l.column = findStudentColumn(header)
 		if l.column == "" {
-			return usagef("%s: cannot tell which column has the student IDs: pass the name in its header as --column COLUMN, or write one "+
-				"ID per line and quote IDs with commas or semicolons. The file has these columns: %s", file.Name, quoteFirstNames(header))
+			return usagef("%s: cannot tell which column has the student IDs. The first row has: %s. If this row is the header, pass "+
+				"--column COLUMN. Otherwise insert a row above it, with \"student\" over the IDs", file.Name, quoteFirstNames(header))
 		}
 	}
 	return table.ScanStudents(ctx, file, l.column, l.addCell)

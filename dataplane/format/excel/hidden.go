@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Visibility says which parts of a sheet a spreadsheet program does not show. Rows.Next returns hidden rows and columns too.
@@ -15,6 +16,7 @@ type Visibility struct {
 	FirstHiddenRow int    // 1-based number of the first hidden row that has a value; 0 if there is none
 
 	hiddenColumns []columnRange
+	paddedColumns map[int]bool // by 1-based number
 }
 
 // columnRange is an inclusive range of 1-based column numbers.
@@ -24,6 +26,9 @@ type columnRange struct{ first, last int }
 func (v Visibility) HidesColumn(index int) bool {
 	return slices.ContainsFunc(v.hiddenColumns, func(c columnRange) bool { return c.first <= index+1 && index+1 <= c.last })
 }
+
+// PadsColumn reports whether a number format shows leading zeros in the column with a 0-based index. Rows.Next omits them.
+func (v Visibility) PadsColumn(index int) bool { return v.paddedColumns[index+1] }
 
 // Visibility describes every sheet of the workbook that has a value. The visible sheets come first.
 func (r *Rows) Visibility() ([]Visibility, error) {
@@ -63,6 +68,7 @@ func (b *workbook) readVisibility(part sheetPart) (v Visibility, hasValue bool, 
 		}
 	}
 	v.hiddenColumns = s.hiddenColumns
+	v.paddedColumns = s.paddedColumns
 	return v, hasValue, nil
 }
 
@@ -88,4 +94,26 @@ func isHidden(e xml.StartElement, sizeName string) bool {
 	}
 	size, err := strconv.ParseFloat(text, 64)
 	return err == nil && size < 1
+}
+
+// notePadding records a cell's column if the cell is a number that its style shows with leading zeros.
+func (s *sheet) notePadding(kind, style, text string, column int) {
+	if style == "" || (kind != "" && kind != "n") {
+		return
+	}
+	k, err := strconv.Atoi(style)
+	if err != nil || k < 0 || k >= len(s.book.minDigits) || len(text) >= s.book.minDigits[k] {
+		return
+	}
+	if s.paddedColumns == nil {
+		s.paddedColumns = map[int]bool{}
+	}
+	s.paddedColumns[column] = true
+}
+
+// countPaddedDigits returns the minimum number of digits that a format such as 000000 shows before the decimal point.
+func countPaddedDigits(format string) int {
+	positive, _, _ := strings.Cut(literal.ReplaceAllString(format, ""), ";")
+	whole, _, _ := strings.Cut(positive, ".")
+	return strings.Count(whole, "0")
 }

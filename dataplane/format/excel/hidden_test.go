@@ -71,3 +71,11 @@ func TestVisibility_ListsSheetsWithValues(t *testing.T) {
 		t.Errorf("sheets (-want +got):\n%s", diff)
 	}
 }
+
+func TestCountPaddedDigits_CountsZerosBeforeThePoint(t *testing.T) {
+	for format, want := range map[string]int{"General": 0, "0.000": 1, "000000": 6, `"00"#0`: 1, "000-00;0": 5} {
+		if got := countPaddedDigits(format); got != want {
+			t.Errorf("countPaddedDigits(%q) = %d, want %d", format, got, want)
+		}
+	}
+}

@@ -22,6 +22,7 @@ type sheet struct {
 
 	isRowHidden   bool // the current row is hidden
 	hiddenColumns []columnRange
+	paddedColumns map[int]bool // by 1-based number
 
 	merges *merges // nil until Rows.Merged is called
 }
@@ -120,6 +121,7 @@ func (s *sheet) readCell(cell xml.StartElement, column int) error {
 		s.cells = append(s.cells, "")
 	}
 	s.cells = append(s.cells, text)
+	s.notePadding(kind, style, text, column)
 	return nil
 }
 

@@ -99,12 +99,15 @@ func (b *workbook) readStyles(name string) error {
 		return err
 	}
 	own := map[int]bool{}
+	minDigits := map[int]int{}
 	for _, f := range styles.Formats {
 		own[f.ID] = isDate(f.Code)
+		minDigits[f.ID] = countPaddedDigits(f.Code)
 	}
 	for _, s := range styles.Styles {
 		date, ok := own[s.Format]
 		b.dates = append(b.dates, date || (!ok && isBuiltInDate(s.Format)))
+		b.minDigits = append(b.minDigits, minDigits[s.Format])
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ type workbook struct {
 	hiddenSheets  []sheetPart          // the other sheets
 	sharedStrings []string             // the shared string table
 	dates         []bool               // whether each style formats dates or times
+	minDigits     []int                // the number of digits to which each style pads a whole number with zeros
 	date1904      bool                 // serial dates count from 1904
 }
 

@@ -69,6 +69,9 @@ func (f *File) decodeSheet(s *sender, rows *sheetRows, isFirst bool) error {
 		rows.headerRow-- // the sheet has no header, so its first row is data
 	}
 	sheet := *f
+	for _, row := range rows.above {
+		sheet.noteAboveHeader(row.cells)
+	}
 	if !isFirst {
 		sheet.Name += "/" + rows.sheet.Name()
 	}

@@ -32,9 +32,11 @@ type File struct {
 	RawPoints bool
 
 	// SingleTable rejects a file that may hold more than the table that its author sees: an archive with several files, or a
-	// workbook with hidden rows, a hidden student column or data in several sheets. The caller must name the columns, and
-	// must not pass their positions.
+	// workbook with hidden rows, a hidden or zero-padded student column or data in several sheets. It also rejects IDs above the
+	// header, and a last row of totals. The caller must name the columns, and must not pass their positions.
 	SingleTable bool
+
+	aboveHeader [][]string // the rows above the table's header, if SingleTable is set
 
 	inspected *Table // if set, receives the sheets of a workbook; see Inspect
 

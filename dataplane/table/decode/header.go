@@ -69,10 +69,14 @@ func (f *File) position(key, name string, width int) ([]int, error) {
 // names.
 func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 	k, err := f.findColumn(key, name, header)
-	if k < 0 && !f.SingleTable && !detect.AreNames(header) && detect.WideHint(header) == "" {
+	if k < 0 && !detect.AreNames(header) && detect.WideHint(header) == "" {
+		advice := fmt.Sprintf("name each column by its position, 1 to %d", len(header))
+		if f.SingleTable {
+			advice = "insert a row with column names"
+		}
 		// The first row may hold student data, so this error does not list it.
 		text := fmt.Sprintf("no such column, for %s. The first row has %d fields, which do not look like column names. If the "+
-			"file has no header, name each column by its position, 1 to %[2]d", key, len(header))
+			"file has no header, %s", key, len(header), advice)
 		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: text}
 	}
 	return []int{k}, err

@@ -1,6 +1,8 @@
 package decode
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 
 	"cohort/dataplane/format/csv"
@@ -41,12 +43,17 @@ func (f *File) checkSingleSheet(book *excel.Rows) (sheet excel.Visibility, err e
 	return sheet, nil
 }
 
-// checkVisibleStudents returns an error if the student column of a sheet is hidden. sheet is the result of checkSingleSheet.
+// checkVisibleStudents returns an error if the student column of a sheet is hidden, or shows other IDs than it stores.
+// sheet is the result of checkSingleSheet.
 func (f *File) checkVisibleStudents(sheet excel.Visibility, header []string, names [schema.NumFields]string) error {
 	for _, name := range schema.OperandNames(names[schema.FieldStudent]) {
 		index := detect.MatchColumn(name, header)
 		if index >= 0 && sheet.HidesColumn(index) {
 			return f.fault("the column %q of the sheet %q is hidden, so it may not be meant: unhide it and check its IDs", name, sheet.Sheet)
+		}
+		if index >= 0 && sheet.PadsColumn(index) {
+			return f.fault("the column %q of the sheet %q shows leading zeros that its numbers lack: save the IDs as text, "+
+				"exactly as your application sends them", name, sheet.Sheet)
 		}
 	}
 	return nil
@@ -68,4 +75,46 @@ func hasUnsplitStudent(row []string, names [schema.NumFields]string) bool {
 	index := detect.MatchColumn(name, row)
 	separators := string(csv.Separators())
 	return index >= 0 && strings.ContainsAny(row[index], separators) && !strings.ContainsAny(name, separators)
+}
+
+func (f *File) noteAboveHeader(row []string) {
+	if f.SingleTable {
+		f.aboveHeader = append(f.aboveHeader, row)
+	}
+}
+
+// checkAboveHeader returns an error if the student column has an ID above the header, as it does after sorting a whole column.
+// A title is either several words, or a word without a digit or an @.
+func (f *File) checkAboveHeader(header []string, names [schema.NumFields]string) error {
+	index := detect.MatchColumn(names[schema.FieldStudent], header)
+	for _, row := range f.aboveHeader {
+		if index < 0 || index >= len(row) {
+			continue
+		}
+		if cell := strings.TrimSpace(row[index]); !strings.Contains(cell, " ") && hasDigitOrAt([]byte(cell)) {
+			return f.fault("%q stands above the header %q, so it may be a title or an ID: make the header the first row", cell, header[index])
+		}
+	}
+	return nil
+}
+
+// noteLastRow records whether a row has both a label such as "Total" and a value in the student column.
+func (t *tableDecoder) noteLastRow(row [][]byte, studentColumn int) {
+	isLabel := func(cell []byte) bool { return classifyCell(cell) != noSummary }
+	student := bytes.TrimSpace(row[studentColumn])
+	if len(student) == 0 {
+		return
+	}
+	t.totalsRow = 0
+	if !isLabel(student) && slices.ContainsFunc(row, isLabel) {
+		t.totalsRow = t.rows.number()
+	}
+}
+
+// checkLastRow returns an error if the last value in the student column may be a count or a sum.
+func (t *tableDecoder) checkLastRow() error {
+	if t.totalsRow == 0 {
+		return nil
+	}
+	return t.file.fault("row %d may have a total instead of a student ID: delete this row, or save only the IDs", t.totalsRow)
 }

@@ -79,10 +79,12 @@ func TestSingleTable_ReadsPlainFiles(t *testing.T) {
 	t.Parallel()
 	plain := rosterWorkbook(t, func(*excelize.File) error { return nil })
 	for name, data := range map[string][]byte{
-		"empty second sheet":   plain,
-		"other column hidden":  rosterWorkbook(t, func(f *excelize.File) error { return f.SetColVisible("Sheet1", "A", false) }),
-		"archive of one file":  archiveOfCopies(t, plain, "a.xlsx", "__MACOSX/._a.xlsx"),
-		"unnamed first column": []byte(";student\n0;ada\n1;ben\n"),
+		"empty second sheet":    plain,
+		"other column hidden":   rosterWorkbook(t, func(f *excelize.File) error { return f.SetColVisible("Sheet1", "A", false) }),
+		"archive of one file":   archiveOfCopies(t, plain, "a.xlsx", "__MACOSX/._a.xlsx"),
+		"title":                 []byte("Leavers 2026,\nstudent,class\nada,7a\nben,7b\n"),
+		"label in a middle row": []byte("student,course\nada,Media\nben,Latin\n"),
+		"unnamed first column":  []byte(";student\n0;ada\n1;ben\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := scanStudentColumn(t, data, true)
@@ -104,6 +106,11 @@ func TestSingleTable_RejectsFilesThatAnImportReads(t *testing.T) {
 	hiddenSheet := rosterWorkbook(t, func(f *excelize.File) error {
 		return errors.Join(f.SetCellValue("Sheet2", "A1", "cy"), f.SetSheetVisible("Sheet2", false))
 	})
+	sorted := rosterWorkbook(t, func(f *excelize.File) error { return f.SetSheetCol("Sheet1", "B1", &[]string{"4", "student", "ben"}) })
+	padded := rosterWorkbook(t, func(f *excelize.File) error {
+		style, err := f.NewStyle(&excelize.Style{CustomNumFmt: new("0000")})
+		return errors.Join(err, f.SetCellValue("Sheet1", "B2", 7), f.SetCellStyle("Sheet1", "B2", "B2", style))
+	})
 	for _, test := range []struct {
 		name    string
 		data    []byte
@@ -115,6 +122,9 @@ func TestSingleTable_RejectsFilesThatAnImportReads(t *testing.T) {
 		{name: "hidden student column", data: hiddenColumn, wantErr: `column "student"`},
 		{name: "two sheets", data: twoSheets, wantErr: `"Sheet1" and "Sheet2"`},
 		{name: "hidden sheet", data: hiddenSheet, wantErr: `hidden sheet "Sheet2"`},
+		{name: "sorted header", data: sorted, wantErr: `"4" stands above the header`},
+		{name: "sorted header in text", data: []byte("4,Ada\nstudent,name\nben,Ben\n"), wantErr: `"4" stands above the header`},
+		{name: "padded numbers", data: padded, wantErr: "leading zeros"},
 		{name: "two files", data: archiveOfCopies(t, []byte("student\nben\n"), "a.csv", "b.csv"), wantErr: `"a.csv" and "b.csv"`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -138,4 +148,10 @@ func TestSingleTable_DoesNotSuggestColumnPositions(t *testing.T) {
 	if strings.Contains(err.Error(), "position") {
 		t.Errorf("error = %q, want no advice about positions", err)
 	}
+}
+
+func TestSingleTable_RejectsALastRowOfTotals(t *testing.T) {
+	t.Parallel()
+	_, err := scanStudentColumn(t, []byte("name,student\nAda,251\nBen,252\nTotal,2\n,\n"), true)
+	logtest.MustFail(t, err, "row 4 may have a total")
 }

@@ -58,6 +58,7 @@ func (f *File) decodeDelimited(s *sender, text *bufio.Reader) error {
 		}
 		s.needsText = s.needsText || err != nil
 		s.searchCells(row...)
+		f.noteAboveHeader(textsOf(row))
 	}
 	return f.decodeTable(s, rows, func() string { return describeText(found, f.guess.encoding()) })
 }
@@ -145,6 +146,9 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	if err := f.deliverHeader(header); err != nil {
 		return err
 	}
+	if err := f.checkAboveHeader(header, s.names); err != nil {
+		return err
+	}
 
 	t := &tableDecoder{file: f, rows: rows, w: newBatchBuilder(s, f)}
 	t.w.semicolons = isText && text.Separator == ';'
@@ -163,7 +167,10 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 			return err
 		}
 	}
-	return t.takeRemainingRows(describe)
+	if err := t.takeRemainingRows(describe); err != nil {
+		return err
+	}
+	return t.checkLastRow()
 }
 
 // takeRemainingRows sends the rows after the first.
@@ -209,6 +216,8 @@ type tableDecoder struct {
 	wideRows int64 // number of student rows read so far in a wide table
 	w        *batchBuilder
 	fields   [][]byte // buffer of takePlainRows
+
+	totalsRow int64 // number of the last row if it may have totals, and otherwise 0; see noteLastRow
 }
 
 // addRow adds a row as an answer, or as a fault if it has the wrong number of fields.
