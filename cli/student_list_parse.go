@@ -78,7 +78,8 @@ func splitSingleColumn(data []byte) (lines []listLine, ok bool) {
 		if match == nil {
 			return nil, false
 		}
-		indent, quoted, plain := match[1], match[2], match[3]
+		indent := match[1]
+		quoted, plain := match[2], match[3]
 		cell := strings.TrimSpace(strings.ReplaceAll(quoted, `""`, `"`) + plain)
 		namesSeparator := number == 1 && cell == "sep=" // Excel does not show the line sep=;
 		if value.Name(cell) == "" || namesSeparator {
