@@ -46,7 +46,8 @@ func isLayout(text string) bool {
 // ID auth0|7 from the row ada|7, or "pupil 7" from "ada 7". Words without digits, such as Ada Lovelace, are a name.
 func checkNotColumns(text string) error {
 	form := formOf(text)
-	if !strings.Contains(text, "|") && !(form.hasSpace && form.isCode) {
+	hasCodeAndSpace := form.isCode && form.hasSpace
+	if !strings.Contains(text, "|") && !hasCodeAndSpace {
 		return nil
 	}
 	return fmt.Errorf("%q may be one ID or several columns. If it has columns, save only the IDs, or save the table as CSV with a "+

@@ -54,9 +54,9 @@ func BenchmarkErasures(b *testing.B) {
 		}
 	}
 
-	fmt.Println("erasures: idle leader, % of a core | feature lookup, CPU ms | retraining, CPU s")
+	b.Log("erasures: idle leader, % of a core | feature lookup, CPU ms | retraining, CPU s")
 	for k, c := range costs {
-		fmt.Printf("%8d: %s | %s | %s\n", erasureCounts[k], formatSpread(c.idle), formatSpread(c.lookup), formatSpread(c.retraining))
+		b.Logf("%8d: %s | %s | %s", erasureCounts[k], formatSpread(c.idle), formatSpread(c.lookup), formatSpread(c.retraining))
 	}
 	checkErasureCosts(b, costs[0], costs[len(costs)-1])
 	b.ReportMetric(0, "ns/op") // suppresses a meaningless metric
@@ -82,7 +82,7 @@ func checkErasureCosts(b *testing.B, none, most erasureCosts) {
 	idleRatio := median(most.idle) / median(none.idle)
 	lookupRatio := median(most.lookup) / median(none.lookup)
 	excess := median(most.retraining) - median(none.retraining)
-	fmt.Printf("   limit: ratio %.2f <= %v | ratio %.2f <= %v | excess %.2f s <= %v s\n",
+	b.Logf("   limit: ratio %.2f <= %v | ratio %.2f <= %v | excess %.2f s <= %v s",
 		idleRatio, maxCostRatio, lookupRatio, maxCostRatio, excess, maxRetrainingExcess)
 	if max(idleRatio, lookupRatio) > maxCostRatio || excess > maxRetrainingExcess {
 		b.Error("a cost exceeds its limit")
