@@ -16,7 +16,7 @@ var doubtfulLists = []struct{ name, text, column, wantErr string }{
 	{name: "sqlite3 line mode", text: "login = ada\n\nlogin = ben\n", wantErr: "line 1"},
 	{name: "sqlite3 quote mode", text: "'ada'\n'ben'\n", wantErr: "line 1"},
 	{name: "sqlite3 HTML mode", text: "<TR><TD>4</TD>\n</TR>\n", wantErr: "line 1"},
-	{name: "sqlite3 box mode", text: "┌─────────┐\n│ user_id │\n├─────────┤\n│ 4       │\n", wantErr: "line 1"},
+	{name: "sqlite3 box mode", text: "┌────┐\n│ id │\n├────┤\n│ 4  │\n", wantErr: "line 1"},
 	{name: "Markdown", text: "| user_id | x |\n|---|---|\n| 4 | 1 |\n", column: "user_id", wantErr: "row 2"},
 	{name: "psql", text: " user_id \n---------\n       4\n(1 row)\n", wantErr: "line 2"},
 	{name: "psql with two columns", text: " user_id | x \n---------+---\n       4 | 1\n", column: "user_id", wantErr: "row 2"},

@@ -18,7 +18,7 @@ func (l *leader) finishErasures(count int) {
 		matches[k].Student = fmt.Sprint("pupil-", k)
 	}
 	l.apply(wire.CmdForgetStudents, l.commandOf(l.State.Read(), matches, nil))
-	l.apply(wire.CmdErase, wire.Erase{Students: pendingStudents(l.State.Read()), Redactions: &wire.Redactions{}})
+	l.apply(wire.CmdErase, wire.Erase{Students: unfinishedRecordIDs(l.State.Read()), Redactions: &wire.Redactions{}})
 	var certificates wire.PutErasures
 	for _, record := range l.State.Read().ForgottenStudents(nil) {
 		certificates.Erasures = append(certificates.Erasures, wire.StudentErasure{Student: record.ID, Erased: record.Erased})
@@ -33,7 +33,7 @@ func TestUpdateProgress_DropsALookupOnceEveryDiskIsClean(t *testing.T) {
 	l := newLeader(t, wire.FeatureLevel)
 	ada := match{StudentToForget: wire.StudentToForget{Student: "ada"}}
 	l.apply(wire.CmdForgetStudents, l.commandOf(l.State.Read(), []match{ada}, nil))
-	records := pendingStudents(l.State.Read())
+	records := unfinishedRecordIDs(l.State.Read())
 	expectLookup := func(when string, want bool) {
 		t.Helper()
 		l.updateProgress(t.Context())

@@ -69,7 +69,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, producers: map[string]stagekind.Kind{},
 		incomplete: map[string]bool{}, keptWeights: map[string]bool{},
 	}
-	f.eraser.DropLost = len(pendingStudents(v)) > 0
+	f.eraser.DropLost = len(unfinishedRecordIDs(v)) > 0
 	f.eraser.Clean = s.cleanFiles(v)
 	for _, w := range v.WrittenOffBlobs() {
 		f.found.Unsearched = append(f.found.Unsearched, w.Hash)

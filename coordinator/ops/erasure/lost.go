@@ -59,8 +59,8 @@ func (b *searchedBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, er
 	return nil, err
 }
 
-// pendingStudents returns the record IDs of the students whose erasure has not ended.
-func pendingStudents(v *state.View) (ids []string) {
+// unfinishedRecordIDs returns the record IDs of the students whose erasure has not ended.
+func unfinishedRecordIDs(v *state.View) (ids []string) {
 	for _, s := range v.ErasureSummary(nil).Unfinished {
 		ids = append(ids, s.ID)
 	}
@@ -74,7 +74,7 @@ func (f *finder) studentsIn(ctx context.Context, dataset string) ([]string, erro
 		return nil, err
 	}
 	if f.incomplete[dataset] {
-		students = append(students, pendingStudents(f.view)...)
+		students = append(students, unfinishedRecordIDs(f.view)...)
 		slices.Sort(students)
 	}
 	return slices.Compact(students), nil
@@ -92,7 +92,7 @@ func (f *finder) remainingWithoutManifest(ctx context.Context, v *wire.ModelVers
 			dataset = inputsOf(s)["dataset"]
 		}
 	}
-	students = pendingStudents(f.view)
+	students = unfinishedRecordIDs(f.view)
 	if lake.ValidHash(dataset) {
 		if successor, err := f.searchBlob(ctx, stagekind.ContentDataset, dataset); err != nil || successor == dataset {
 			return nil, nil, err

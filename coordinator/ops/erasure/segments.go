@@ -51,7 +51,7 @@ func (f *finder) indexedSegments(ctx context.Context) (segments []wire.AttemptSe
 	if f.search.seqsOf == nil || f.view.Level() < featurelevel.Scale {
 		return nil, false
 	}
-	pending := pendingStudents(f.view)
+	pending := unfinishedRecordIDs(f.view)
 	if len(pending) == 0 {
 		return nil, true
 	}
