@@ -6,13 +6,17 @@ const (
 	LengthFixed = "fixed" // training runs for train.epochs epochs
 	// LengthAdaptive is like LengthAuto, but keeps smaller gains on a large validation set, and skips a cycle that cannot pay.
 	LengthAdaptive = "adaptive"
+	// LengthScaled is like LengthAdaptive, but its cycles have fewer epochs if an epoch has many steps of the largest automatic batch.
+	LengthScaled = "scaled"
 )
 
 // maxAutoEpochs is the maximum number of epochs if a run chooses its length: the first 6, plus extensions of 3, 6 and 12.
 const maxAutoEpochs = 27
 
 // ChoosesLength reports whether the validation log loss decides the number of epochs.
-func (t TrainSpec) ChoosesLength() bool { return t.Length == LengthAuto || t.Length == LengthAdaptive }
+func (t TrainSpec) ChoosesLength() bool {
+	return t.Length == LengthAuto || t.Length == LengthAdaptive || t.Length == LengthScaled
+}
 
 // MaxEpochs returns the maximum number of epochs of the training run.
 func (t TrainSpec) MaxEpochs() int {

@@ -55,7 +55,11 @@ func allRules() []rule {
 	// A job that sets train.batch does not need train.batch_scaling.
 	hasBatchRule := func(s *Spec) bool { return hasRules(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
 	reliable := func(value string) []ruleDefault { return []ruleDefault{{featurelevel.ReliablePredictions, value, nil}} }
-	lengths := []ruleDefault{{featurelevel.AdaptiveLength, LengthAdaptive, nil}, {featurelevel.ReliablePredictions, LengthAuto, nil}}
+	lengths := []ruleDefault{
+		{featurelevel.ScaledLength, LengthScaled, nil},
+		{featurelevel.AdaptiveLength, LengthAdaptive, nil},
+		{featurelevel.ReliablePredictions, LengthAuto, nil},
+	}
 	scalings := []ruleDefault{{featurelevel.LargerBatches, BatchScalingLarge, leavesRateAndBatchOpen}, {featurelevel.LargeBatches, BatchScalingAuto, nil}}
 	return []rule{
 		{"model.forgetting", ForgettingUnbounded, reliable(ForgettingBounded), func(s *Spec) *string { return &s.Model.Forgetting }, hasRules},

@@ -400,4 +400,8 @@ const (
 	ChangedSettings = 27
 	// UnreachablePeers records the workers that cannot connect to each other, so that no stage uses them together.
 	UnreachablePeers = 27
+	// ScaledLength adds train.length: scaled, and makes it the default.
+	ScaledLength = 27
+	// DividedPredictions lets several members of an evaluation encode the file of predictions.
+	DividedPredictions = 27
 )

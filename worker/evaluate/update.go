@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
@@ -89,6 +90,9 @@ func (c *comparison) findChangedSettings(ctx context.Context, m wire.ModelManife
 		old.Train.BatchScaling = own.Train.BatchScaling
 		old.Train.Length = own.Train.Length
 	}
+	if isDefaultLength(old.Train.Length) && isDefaultLength(own.Train.Length) {
+		old.Train.Length = own.Train.Length
+	}
 	if own.Train.Batch == 0 {
 		old.Train.Batch = 0
 	}
@@ -101,6 +105,13 @@ func (c *comparison) findChangedSettings(ctx context.Context, m wire.ModelManife
 		keys = append(keys, "data.multi_skill")
 	}
 	return keys, nil
+}
+
+// isDefaultLength reports whether a value of train.length is the default, or its predecessor. The two differ only in a number of epochs
+// that depends on the size of the dataset. An unchanged schedule moves from one to the other in an upgrade, and its next model must
+// still count as an update.
+func isDefaultLength(length string) bool {
+	return length == jobfile.LengthScaled || length == jobfile.LengthAdaptive
 }
 
 // hasOtherMaskKey reports whether a dataset is known to have another mask key than the candidate's data.

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"testing"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
+	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
 
@@ -75,6 +77,30 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		}
 		if want := s.level == featurelevel.NewerModels; (e.Level != 0) != want || (len(e.Baselines) > 0) != want {
 			t.Errorf("%s: got the level %d and the baselines %v; want them set: %t", name, e.Level, e.Baselines, want)
+		}
+	}
+}
+
+func TestFindChangedSettings_IgnoresTheNewDefaultOfTheTrainingLength(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		production, candidate string
+		want                  []string
+	}{
+		{production: jobfile.LengthAdaptive, candidate: jobfile.LengthScaled},
+		{production: jobfile.LengthScaled, candidate: jobfile.LengthAdaptive},
+		{production: jobfile.LengthAuto, candidate: jobfile.LengthScaled, want: []string{"train.length"}},
+		{production: jobfile.LengthAdaptive, candidate: jobfile.LengthFixed, want: []string{"train.length"}},
+	} {
+		c := &comparison{data: &train.Corpus{Set: &lake.ShardSet{}}}
+		c.s.Train = jobfile.TrainSpec{Schedule: jobfile.Falling, Length: tc.candidate}
+		manifest := wire.ModelManifest{Train: jobfile.TrainSpec{Schedule: jobfile.Falling, Length: tc.production}}
+		got, err := c.findChangedSettings(t.Context(), manifest)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("from %s to %s: changed settings = %q, want %q", tc.production, tc.candidate, got, tc.want)
 		}
 	}
 }

@@ -56,10 +56,21 @@ func (r batchRule) largestBatch(t jobfile.TrainSpec, data Size, window int) int 
 	byDataSize := int(data.Answers/1_000_000) * r.perMillion
 	byMinSteps := data.Sequences * min(t.Epochs, countedEpochs) / r.minSteps
 	byMaxAnswers := r.maxAnswers / window
-	sequencesPerStep := min(byDataSize, byMinSteps, byMaxAnswers, r.maxSequences)
+	return batchOfStep(t, min(byDataSize, byMinSteps, byMaxAnswers, r.maxSequences))
+}
 
-	batch := sequencesPerStep / max(t.Accumulate, 1)
+// batchOfStep returns the largest multiple of baseBatch with which a step has at most the given number of sequences, and at least
+// baseBatch.
+func batchOfStep(t jobfile.TrainSpec, sequences int) int {
+	batch := sequences / max(t.Accumulate, 1)
 	return max(batch/baseBatch, 1) * baseBatch
+}
+
+// isMaxBatch reports whether a batch size is the maximum of train.batch_scaling large. It does not ask whether t sets the batch,
+// because a model's manifest always sets it, and must give the same weights.
+func isMaxBatch(t jobfile.TrainSpec, batch int) bool {
+	rule, _ := batchRuleOf(t.BatchScaling)
+	return isLargeBatch(t, batch) && batch == batchOfStep(t, rule.maxSequences)
 }
 
 // Size is the size of the training part of a dataset.

@@ -131,7 +131,8 @@ func TestEpochMetrics_PreserveBestEpochChosenByTraining(t *testing.T) {
 
 func TestOpen_KeepsTheLengthRuleOfStoredSettingsInTheNewestStage(t *testing.T) {
 	t.Parallel()
-	for length, want := range map[string]float64{jobfile.LengthAuto: 0, jobfile.LengthAdaptive: minCycleGain} {
+	gains := map[string]float64{jobfile.LengthAuto: 0, jobfile.LengthAdaptive: minCycleGain, jobfile.LengthScaled: minCycleGain}
+	for length, want := range gains {
 		r, s := autoLengthRound(t, 1, false)
 		r.version = stagekind.VersionAt(stagekind.Train, wire.FeatureLevel)
 		s.Train.Length = length

@@ -42,10 +42,10 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		Seed:       t.Seed,
 		Lazy:       t.Lazy,
 	}
-	applySchedule(&c, s, data.Parts[sequence.Train])
-	if t.Length == jobfile.LengthAdaptive {
-		adaptLengthRule(&c, data.Parts[sequence.Valid].Answers())
-	}
+	train := data.Parts[sequence.Train]
+	size := Size{Answers: train.Answers(), Sequences: train.Len()}
+	applySchedule(&c, s, size)
+	applyLength(&c, t, size, data.Parts[sequence.Valid].Answers())
 	if t.Optimizer == "adamw" {
 		c.Decay = t.WeightDecay
 	}
@@ -55,21 +55,15 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 	return c, nil
 }
 
-// applySchedule sets the learning-rate schedule, and the batch size and the number of epochs where they depend on it.
-func applySchedule(c *dkt.Config, s wire.TrainSettings, train *sequence.Set) {
+// applySchedule sets the learning-rate schedule, and the batch size where it depends on the schedule.
+func applySchedule(c *dkt.Config, s wire.TrainSettings, size Size) {
 	t := s.Train
 	if t.Schedule == jobfile.Falling {
 		c.Rate.Falls = t.Epochs
-		size := Size{Answers: train.Answers(), Sequences: train.Len()}
 		c.Batch, c.Rate.Base = BatchAndRate(t, size, s.Window)
 		if isLargeBatch(t, c.Batch) {
 			tuneForLargeBatch(c)
 		}
-	}
-	if t.ChoosesLength() {
-		c.Epochs = t.MaxEpochs()
-		c.Rate.Restarts = true
-		c.MinGain = minCycleGain
 	}
 	if t.Schedule == "cosine" {
 		c.Rate = dkt.Rate{Base: t.LR, Cosine: true, Min: t.MinLR, Cycle: t.Cycle, Mult: t.CycleMult}

@@ -39,6 +39,7 @@ type Job struct {
 	path       vector.Path           // CPU kernels for computations outside the engine
 	validation dkt.Validation        // validation logits of the latest best epoch that this task validated
 	itemErrors []checkpoint.Question // the result of sumItemErrors, if the members computed it together
+	length     string                // the value of train.length
 	hasLength  bool                  // true if the stage must output lengthFile
 	hasBatch   bool                  // true if the stage must output batchFile
 
@@ -121,6 +122,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 		engine:     engine,
 		level:      a.Stage.CodeLevel(),
 		mastered:   s.Mastered,
+		length:     s.Train.Length,
 		path:       cmp.Or(KernelPath(env, s.Train), vector.Best()),
 		arithmetic: arithmeticOf(env, a, config, s, engine.Path()),
 

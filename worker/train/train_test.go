@@ -311,12 +311,13 @@ func TestConfigFrom_ConvertsJobSettings(t *testing.T) {
 	s := traintest.Settings()
 	s.Train.Optimizer, s.Train.WeightDecay, s.Train.Accumulate = "adamw", 0.1, 0
 	s.Train.Schedule, s.Train.MinLR, s.Train.CycleMult = "cosine", 0.001, 2
-	c, err := configFrom(s, &Corpus{Skills: make([]string, 9)})
+	data := &Corpus{Skills: make([]string, 9), Parts: [3]*sequence.Set{{}, {}, {}}}
+	c, err := configFrom(s, data)
 	if err != nil || c.Decay != 0.1 || c.Accumulate != 1 || !c.Rate.Cosine || c.Rate.Cycle != 3 || c.Rate.Mult != 2 || c.Rate.Min != 0.001 || c.Shape.Skills != 9 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	s.Train.Optimizer = "adam"
-	if c, err = configFrom(s, &Corpus{Skills: make([]string, 9)}); err != nil || c.Decay != 0 {
+	if c, err = configFrom(s, data); err != nil || c.Decay != 0 {
 		t.Errorf("adam with decay %v, %v", c.Decay, err)
 	}
 }

@@ -57,6 +57,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{gpuPercent > 0, spec.Model.Describe().GPULevel, "train.gpu for a model of kind " + spec.Model.Kind + " requires"},
 		{spec.Train.BF16OnCPU(), featurelevel.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
 		{spec.Train.Kernels == "neon", featurelevel.NEONKernels, "train.kernels neon requires"},
+		{spec.Train.Length == jobfile.LengthScaled, featurelevel.ScaledLength, "train.length scaled requires"},
 		{spec.Train.Length == jobfile.LengthAdaptive, featurelevel.AdaptiveLength, "train.length adaptive requires"},
 		{spec.Train.BatchScaling == jobfile.BatchScalingLarge, featurelevel.LargerBatches, "train.batch_scaling large requires"},
 		{maxContributions(spec) > jobfile.MaxContributions, featurelevel.LargerBatches, "a train.batch of this size requires"},

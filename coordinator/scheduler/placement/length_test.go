@@ -75,6 +75,22 @@ func TestSubmit_UsesAdaptiveLengthOnlyForNewJobs(t *testing.T) {
 	}
 }
 
+func TestSubmit_UsesScaledLengthOnlyForNewJobs(t *testing.T) {
+	const level = featurelevel.ScaledLength
+	earlier := submitAsCLI(t, rektFile, level-1)
+	got := []string{
+		earlier.Spec.Train.Length,
+		submitAsCLI(t, earlier.Text, level).Spec.Train.Length,
+		submitAsCLI(t, rektFile, level).Spec.Train.Length,
+	}
+	if want := []string{jobfile.LengthAdaptive, jobfile.LengthAdaptive, jobfile.LengthScaled}; !slices.Equal(got, want) {
+		t.Errorf("got %v for an earlier job, that job submitted again and a new job, want %v", got, want)
+	}
+	if _, err := placement.Submit(rektFile+"train: {length: scaled}", placement.Run{Level: level - 1}); err == nil {
+		t.Error("got no error for train.length: scaled during an upgrade")
+	}
+}
+
 func TestSubmit_KeepsDefaultOfSixEpochsForOlderJobs(t *testing.T) {
 	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
 	if err != nil {
