@@ -123,18 +123,40 @@ func readColumn[T integer](r *rowReader, column columnSet, buffer []T) []T {
 		buffer = make([]T, count)
 	}
 	values := buffer[:count]
-	mask := uint64(1)<<width - 1
-	bit := uint(r.from) * width
-	for k := range values {
-		values[k] = T(low + int64(loadUint64(data[bit/8:])>>(bit%8)&mask))
-		bit += width
-	}
+	unpackValues(values, data, uint(r.from)*width, width, low)
 	return values
 }
 
-// loadUint64 returns the first 8 bytes of s as a little-endian number. It compiles to one instruction.
-func loadUint64(s string) uint64 {
-	_ = s[7]
+// unpackValues sets the values to low plus the consecutive numbers of the given width that begin at a bit of data.
+func unpackValues[T integer](values []T, data string, bit, width uint, low int64) {
+	if width == 0 && low == 0 {
+		clear(values)
+		return
+	}
+	mask := uint64(1)<<width - 1
+	base := T(low)
+	if 3*width <= maxShiftedWidth { // skills, items and flags: one load has three values
+		shift := width & 63 // tells the compiler that a shift cannot exceed the word
+		for len(values) >= 3 {
+			word := loadUint64(data, bit/8) >> (bit % 8)
+			values[0] = base + T(word&mask)
+			word >>= shift
+			values[1] = base + T(word&mask)
+			word >>= shift
+			values[2] = base + T(word&mask)
+			values = values[3:]
+			bit += 3 * width
+		}
+	}
+	for k := range values {
+		values[k] = base + T(loadUint64(data, bit/8)>>(bit%8)&mask)
+		bit += width
+	}
+}
+
+// loadUint64 returns the 8 bytes of data at an offset as a little-endian number. It compiles to a bounds check and one load.
+func loadUint64(data string, offset uint) uint64 {
+	s := data[offset : offset+8]
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
 		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
 }

@@ -107,3 +107,31 @@ func TestHistories_ViewsDoNotChangeTheOriginal(t *testing.T) {
 		t.Error("got no error for columns of different lengths")
 	}
 }
+
+// BenchmarkRead reads histories of 120 answers with 300 skills, 20,000 items and dates.
+func BenchmarkRead(b *testing.B) {
+	const students, rows = 1000, 120
+	random := rand.New(rand.NewPCG(1, 0))
+	all := make([]dataplane.History, students)
+	for k := range all {
+		h := &all[k]
+		for range rows {
+			h.Skill = append(h.Skill, random.Int32N(300))
+			h.Correct = append(h.Correct, uint8(random.IntN(2)))
+			h.Together = append(h.Together, 0)
+			h.Item = append(h.Item, random.Int32N(20_000))
+			h.Answered = append(h.Answered, random.Int64N(1<<34))
+		}
+	}
+	histories, err := packed.Pack(all)
+	if err != nil {
+		b.Fatal(err)
+	}
+	var h dataplane.Answered
+	for b.Loop() {
+		for k := range students {
+			histories.Read(k, 0, rows, &h)
+		}
+	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*students*rows), "ns/answer")
+}

@@ -56,10 +56,10 @@ func (f *File) Read(p []byte) (n int, err error) {
 // fill sets piece to a part of the file that contains the byte at f.at: the header, or as much of
 // one tensor as fits.
 func (f *File) fill() {
-	f.begin = 0
-	f.piece = append(f.piece[:0], f.head...)
 	begin := int64(len(f.head))
 	if f.at < begin {
+		f.begin = 0
+		f.piece = append(f.piece[:0], f.head...)
 		return
 	}
 	for _, t := range f.tensors {

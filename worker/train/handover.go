@@ -129,28 +129,36 @@ func sendState(ctx context.Context, g *collective.Group, from int, behind []int,
 	if err != nil {
 		return fmt.Errorf("encode the training state for other members: %w", err)
 	}
-	encoded, err := io.ReadAll(f)
+	words, size, err := readWords(f)
 	if err != nil {
 		return fmt.Errorf("encode the training state for other members: %w", err)
 	}
-	if err := g.HandOver(ctx, from, behind, []int64{int64(len(encoded))}); err != nil {
+	if err := g.HandOver(ctx, from, behind, []int64{size}); err != nil {
 		return err
 	}
-	return g.HandOver(ctx, from, behind, bytesToWords(encoded))
+	return g.HandOver(ctx, from, behind, words)
 }
 
-// bytesToWords packs bytes into little-endian int64 values, and pads the last value with zeros.
-func bytesToWords(data []byte) []int64 {
-	// With 7 more bytes, the division by 8 rounds up.
-	padded := append(data, make([]byte, 7)...)
-	words := make([]int64, len(padded)/8)
-	for k := range words {
-		words[k] = int64(binary.LittleEndian.Uint64(padded[8*k:]))
+// readWords packs a file into little-endian int64 values, and pads the last value with zeros. size is the number of bytes without the
+// padding. The file is converted in small pieces, because the other members wait meanwhile, and copies of a large state are slow.
+func readWords(f io.ReadSeeker) (words []int64, size int64, err error) {
+	if size, err = f.Seek(0, io.SeekEnd); err != nil {
+		return nil, 0, err
 	}
-	return words
+	if _, err = f.Seek(0, io.SeekStart); err != nil {
+		return nil, 0, err
+	}
+	words = make([]int64, (size+7)/8)
+	padded := io.MultiReader(f, bytes.NewReader(make([]byte, 7)))
+	for piece := range slices.Chunk(words, 4096) {
+		if err := binary.Read(padded, binary.LittleEndian, piece); err != nil {
+			return nil, 0, err
+		}
+	}
+	return words, size, nil
 }
 
-// wordsToBytes is the inverse of bytesToWords. size is the number of bytes without the padding.
+// wordsToBytes is the inverse of readWords. size is the number of bytes without the padding.
 func wordsToBytes(words []int64, size int64) []byte {
 	data := make([]byte, 0, 8*len(words))
 	for _, word := range words {

@@ -26,7 +26,7 @@ func findTrainingWindow(histories *packed.Histories, skills int, length int64) t
 	if length == 0 {
 		return nil
 	}
-	all := activity{byHour: map[int64]int{}}
+	all := activity{byHour: map[int64]*int{}}
 	visitDatedAnswers(histories, func(_ int32, at int64) { all.add(at) })
 	if all.answers == 0 {
 		return nil
@@ -101,13 +101,24 @@ func (w trainingWindow) countItems(answers []int, h *dataplane.History) {
 
 // activity counts answers over time. Times are in Unix milliseconds.
 type activity struct {
-	byHour  map[int64]int // by the start of the hour
+	byHour  map[int64]*int // by the start of the hour
 	answers int
 	newest  int64
+
+	// Consecutive answers are mostly in the same hour, whose counter is kept here to avoid a lookup.
+	hour   int64
+	inHour *int
 }
 
 func (a *activity) add(at int64) {
-	a.byHour[at-at%millisPerHour]++
+	if hour := at - at%millisPerHour; a.inHour == nil || hour != a.hour {
+		if a.byHour[hour] == nil {
+			a.byHour[hour] = new(int)
+		}
+		a.hour = hour
+		a.inHour = a.byHour[hour]
+	}
+	*a.inHour++
 	a.answers++
 	a.newest = max(a.newest, at)
 }
@@ -120,7 +131,7 @@ func (a *activity) windowStart(length int64) int64 {
 	missing := int(float64(a.answers) / periods / 2)
 	start := a.newest - length + 1
 	for k := len(hours) - 1; missing > 0; k-- {
-		missing -= a.byHour[hours[k]]
+		missing -= *a.byHour[hours[k]]
 		start = min(start, hours[k])
 	}
 	return start
