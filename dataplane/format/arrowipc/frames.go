@@ -11,8 +11,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 )
 
-// frames passes the frames of a message to Arrow's reader without copying them. Unlike Arrow's own frame reader, it
-// checks every length against the remaining bytes.
+// frames passes the frames of a message to Arrow's reader. Unlike Arrow's own frame reader, it checks every length against the
+// remaining bytes.
 type frames struct {
 	rest []byte
 	last *ipc.Message
@@ -70,12 +70,17 @@ func (f *frames) Message() (*ipc.Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	buf := memory.NewBufferBytes(meta)
-	body, err := f.take(uint64(ipc.NewMessage(buf, memory.NewBufferBytes(nil)).BodyLen()))
+	header := ipc.NewMessage(memory.NewBufferBytes(meta), memory.NewBufferBytes(nil))
+	body, err := f.take(uint64(header.BodyLen()))
 	if err != nil {
 		return nil, err
 	}
-	f.last = ipc.NewMessage(buf, memory.NewBufferBytes(body))
+	if header.Type() == ipc.MessageRecordBatch {
+		if meta, body, err = decompressBatch(meta, body); err != nil {
+			return nil, err
+		}
+	}
+	f.last = ipc.NewMessage(memory.NewBufferBytes(meta), memory.NewBufferBytes(body))
 	return f.last, nil
 }
 
