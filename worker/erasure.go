@@ -91,6 +91,7 @@ func (n *Node) followErasure(ctx context.Context, erasure uint64, lost []*runnin
 		for _, t := range lost {
 			<-t.done
 		}
+		n.shards.dropIdle("")
 		err := n.eraser.clear(erasure)
 		n.eraser.end(erasure, err)
 		if err == nil {

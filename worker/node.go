@@ -163,6 +163,7 @@ func (n *Node) Close() error {
 	n.cancel(errClosed)
 	n.markStopped() // before the wait, because the process may be killed if its tasks stop too slowly
 	n.wg.Wait()
+	n.shards.dropIdle("")
 	err := errors.Join(n.hub.Close(), n.gossipClient.close())
 	n.mu.Lock()
 	conn := n.ownStream

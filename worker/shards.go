@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime/debug"
 	"sync"
+	"time"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/packed"
@@ -16,16 +17,21 @@ const largeSetRows = 5_000_000
 // loadShards loads a shard set.
 type loadShards func(ctx context.Context, set string) (*lake.ShardSet, *packed.Histories, error)
 
-// sharedShards holds one copy of each shard set that a running task uses. A copy is dropped when its last task ends, so it cannot
-// outlive an erasure. The zero value is ready for use.
+// idleSetTime is how long a worker keeps a shard set after its last task. A job's next stage, trial or fold usually starts within
+// milliseconds, and reads the same set.
+const idleSetTime = 3 * time.Second
+
+// sharedShards holds one copy of each shard set that a task uses. An idle copy is dropped after idleSetTime, or earlier by dropIdle.
+// The zero value is ready for use.
 type sharedShards struct {
-	mu    sync.Mutex // guards bySet, and the field users of its values
+	mu    sync.Mutex // guards bySet, and the fields users and expiry of its values
 	bySet map[string]*sharedSet
 }
 
 type sharedSet struct {
-	id    string
-	users int
+	id     string
+	users  int
+	expiry *time.Timer // drops the set while it has no users; nil before its first release
 
 	turn      chan struct{} // a semaphore that guards the fields below
 	manifest  *lake.ShardSet
@@ -41,22 +47,45 @@ func (s *sharedShards) acquire(id string) *sharedSet {
 	if s.bySet[id] == nil {
 		s.bySet[id] = &sharedSet{id: id, turn: make(chan struct{}, 1)}
 	}
-	s.bySet[id].users++
-	return s.bySet[id]
+	set := s.bySet[id]
+	set.users++
+	if set.expiry != nil {
+		set.expiry.Stop()
+	}
+	return set
 }
 
-// release reports whether it has dropped a large set.
-func (s *sharedShards) release(set *sharedSet) (droppedLarge bool) {
+func (s *sharedShards) release(set *sharedSet) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	set.users--
-	if set.users > 0 {
-		return false
+	if set.users == 0 {
+		set.expiry = time.AfterFunc(idleSetTime, func() {
+			s.dropIdleIf(func(id string) bool { return id == set.id })
+		})
 	}
-	delete(s.bySet, set.id)
-	rows := set.histories.TotalRows()
-	set.histories = nil
-	return rows >= largeSetRows
+}
+
+// dropIdle drops the sets that no task uses, except for the set with the ID needed.
+func (s *sharedShards) dropIdle(needed string) {
+	s.dropIdleIf(func(id string) bool { return id != needed })
+}
+
+func (s *sharedShards) dropIdleIf(isUnwanted func(id string) bool) {
+	rows := 0
+	s.mu.Lock()
+	for id, set := range s.bySet {
+		if set.users == 0 && isUnwanted(id) {
+			rows += set.histories.TotalRows()
+			set.histories = nil
+			set.expiry.Stop()
+			delete(s.bySet, id)
+		}
+	}
+	s.mu.Unlock()
+	if rows >= largeSetRows {
+		debug.FreeOSMemory()
+	}
 }
 
 // get loads the set, unless another task has done so. If a task's load fails, the next task tries with its own context.
@@ -96,9 +125,7 @@ func (t *taskShards) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, set := range t.used {
-		if t.shared.release(set) {
-			debug.FreeOSMemory()
-		}
+		t.shared.release(set)
 	}
 	t.used = nil
 }

@@ -58,6 +58,7 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) (unreported *
 	log.Info("task starts", "kind", string(t.a.Stage.Kind), "attempt", t.a.Task.Attempt)
 	work, end := withStageTimeout(work, t.a.Stage)
 	defer end()
+	n.shards.dropIdle(t.a.Stage.Inputs["shards"]) // the task's memory estimate counts only its own set
 	result, err := n.measureTask(work, t, log)
 	if t.gpu != nil {
 		n.recordGPUUse(*t.gpu, err)
