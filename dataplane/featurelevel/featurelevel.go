@@ -402,6 +402,6 @@ const (
 	UnreachablePeers = 27
 	// ScaledLength adds train.length: scaled, and makes it the default.
 	ScaledLength = 27
-	// DividedPredictions lets several members of an evaluation encode the file of predictions.
-	DividedPredictions = 27
+	// BalancedEvaluations divides the longest parts of an evaluation: the file of predictions, and the fitting of the starter model.
+	BalancedEvaluations = 27
 )

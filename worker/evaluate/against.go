@@ -45,13 +45,8 @@ func (c *comparison) loadProduction(ctx context.Context) error {
 // It uses the per-skill mean for answers that the production model cannot predict, and for all answers if there is no
 // production model.
 func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
-	z, err := c.skillMeanLogits()
-	if err != nil {
-		return nil, err
-	}
-	c.skillMean = z
 	if c.production == nil {
-		return z, nil
+		return c.sharedSkillMean()
 	}
 	p := c.production.weights
 	m := c.production.Model
@@ -88,6 +83,17 @@ func (c *comparison) predictProduction(ctx context.Context) ([]float32, error) {
 func (c *comparison) useStarterAsBaseline(answers *lake.PackedAnswers) {
 	sets := c.plainSets(answers)
 	c.paired.Baseline = starterLogits(sets.training, sets.test, len(c.data.Skills))
+}
+
+// sharedSkillMean returns the result of skillMeanLogits, which the caller must not modify. It is safe for concurrent use. The logits
+// need a pass over the training answers, so a member computes them only for a part that reads them.
+func (c *comparison) sharedSkillMean() (_ []float32, err error) {
+	c.skillMeanMu.Lock()
+	defer c.skillMeanMu.Unlock()
+	if c.skillMean == nil {
+		c.skillMean, err = c.skillMeanLogits()
+	}
+	return c.skillMean, err
 }
 
 // skillMeanLogits returns the logits of the per-skill mean for the test answers.

@@ -32,30 +32,38 @@ func (b *baselines) byName(c *comparison) map[string]metric.Binary {
 }
 
 // addBaselines adds the parts that measure the baselines, if the settings enable them. answers is passed to plainSets.
-func (c *comparison) addBaselines(ctx context.Context, p *team.Plan, answers *lake.PackedAnswers) *baselines {
+// It may first run a plan of its own.
+func (c *comparison) addBaselines(ctx context.Context, p *team.Plan, answers *lake.PackedAnswers) (*baselines, error) {
 	b := &baselines{}
 	if !c.s.Baselines {
-		return b
+		return b, nil
 	}
 	sets := sync.OnceValue(func() plainSets { return c.plainSets(answers) })
+	skills := len(c.data.Skills)
+	fitted := func() *starterSums { return fitStarter(sets().training, skills) }
+	if c.isBalanced() {
+		sums, err := c.fitStarterInParts(ctx, sets().training)
+		if err != nil {
+			return nil, err
+		}
+		fitted = func() *starterSums { return sums }
+	}
 	cost := costOfLogistic
 	if c.a.Stage.Inputs[logistic] != "" {
 		cost = costOfScoring
 	}
 	team.AddPart(p, cost, &b.logistic, func() (metric.Binary, error) { return c.measureLogistic(ctx, sets()) })
 	team.AddPart(p, costOfStarter, &b.starter, func() (metric.Binary, error) {
-		return measureLogits("starter model", starterLogits(sets().training, sets().test, len(c.data.Skills)), c.test.Right())
+		return measureLogits("starter model", fitted().predict(sets().test, skills), c.test.Right())
 	})
 	team.AddPart(p, costOfMetrics, &b.skillMean, c.measureSkillMean)
-	return b
+	return b, nil
 }
 
-func (c *comparison) measureSkillMean() (m metric.Binary, err error) {
-	z := c.skillMean // already computed in an evaluate stage; nil in a test stage
-	if z == nil {
-		if z, err = c.skillMeanLogits(); err != nil {
-			return m, err
-		}
+func (c *comparison) measureSkillMean() (metric.Binary, error) {
+	z, err := c.sharedSkillMean()
+	if err != nil {
+		return metric.Binary{}, err
 	}
 	return measureLogits("skill mean", z, c.test.Right())
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -170,7 +171,10 @@ func (out *evaluateResult) measureAll(ctx context.Context, c *comparison, answer
 	}
 	var p team.Plan
 	c.addMetrics(&p, e, &out.Test)
-	b := c.addBaselines(ctx, &p, answers)
+	b, err := c.addBaselines(ctx, &p, answers)
+	if err != nil {
+		return err
+	}
 	if level >= featurelevel.Predictions {
 		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, ids: ids}
 		c.addPredictions(ctx, &p, &made, outputs)
@@ -249,8 +253,11 @@ type comparison struct {
 	paired    metric.Paired // both models' logits, and the labels
 	positions []int32       // of each predicted answer in its student's history; see sequence.Place
 
-	bySkill   []float32 // see predictWithBySkill
-	skillMean []float32 // logits of the per-skill mean
+	bySkill []float32 // see predictWithBySkill
+
+	skillMeanMu sync.Mutex // guards skillMean
+	skillMean   []float32  // see sharedSkillMean
+
 	// questions returns each predicted answer's index in metric.QuestionGroups, or nil if unknown. It may be nil.
 	questions func() []int8
 

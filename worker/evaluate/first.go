@@ -57,7 +57,11 @@ func (c *comparison) measureFirstAnswers(in []bool) (wire.Segment, error) {
 
 // compareWithMean compares the candidate with the per-skill mean on the answers k for which in[k] is true.
 func (c *comparison) compareWithMean(in []bool) (*wire.MeanComparison, error) {
-	pair := metric.Paired{Baseline: selectWhere(c.skillMean, in, true), Right: selectWhere(c.paired.Right, in, true)}
+	mean, err := c.sharedSkillMean()
+	if err != nil {
+		return nil, err
+	}
+	pair := metric.Paired{Baseline: selectWhere(mean, in, true), Right: selectWhere(c.paired.Right, in, true)}
 	auc, err := metric.AUC(pair.Baseline, pair.Right)
 	if err != nil {
 		return nil, err

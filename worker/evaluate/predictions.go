@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"slices"
 
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
@@ -44,35 +45,90 @@ func readAnswers(ctx context.Context, env task.Env, data *train.Corpus) (*lake.P
 	return answers, nil
 }
 
-// addPredictions adds a part that stores the predictions, and names them in outputs.
+// maxPieces is the maximum number of members that encode the predictions. Each of them first passes over the answers before its piece,
+// so further pieces would add more work than they save time.
+const maxPieces = 4
+
+// addPredictions adds the parts that store the predictions, and names them in outputs.
 func (c *comparison) addPredictions(ctx context.Context, to *team.Plan, p *prediction, outputs map[string]string) {
-	cost := costOfPredictions
-	if len(p.ids) > 0 && c.a.Stage.CodeLevel() >= featurelevel.DividedStages {
-		cost += costOfIDs
-	}
 	var hash string
-	team.AddPart(to, cost, &hash, func() (string, error) { return p.store(ctx, c.env.Blobs) })
+	if c.isBalanced() {
+		c.addPieces(ctx, to, p, &hash)
+	} else {
+		c.addWholeFile(ctx, to, p, &hash)
+	}
 	to.Then(func() error {
 		outputs[outputPredictions] = hash
 		return nil
 	})
 }
 
-// store stores the per-answer predictions, and returns the file's hash.
-func (p *prediction) store(ctx context.Context, b lake.Blobs) (hash string, err error) {
+// addWholeFile adds one part that encodes and stores the file of predictions, and sets *hash.
+func (c *comparison) addWholeFile(ctx context.Context, to *team.Plan, p *prediction, hash *string) {
+	cost := costOfPredictions
+	if len(p.ids) > 0 && c.a.Stage.CodeLevel() >= featurelevel.DividedStages {
+		cost += costOfIDs
+	}
+	team.AddPart(to, cost, hash, func() (string, error) {
+		whole, err := p.encodePiece(0, 1)
+		if err != nil {
+			return "", err
+		}
+		return storePredictions(ctx, c.env.Blobs, whole)
+	})
+}
+
+// addPieces adds parts that encode pieces of the file of predictions. After the plan, one member stores the file, and all set *hash.
+func (c *comparison) addPieces(ctx context.Context, to *team.Plan, p *prediction, hash *string) {
+	cost := costOfEncoding
+	if len(p.ids) > 0 {
+		cost += costOfEncodingIDs
+	}
+	pieces := make([]encodedPiece, min(c.team.MaxSize(), maxPieces))
+	for k := range pieces {
+		team.AddPart(to, (cost+k*costOfSkipping)/len(pieces), &pieces[k], func() (encodedPiece, error) {
+			return p.encodePiece(k, len(pieces))
+		})
+	}
+	to.Then(func() error {
+		var store team.Plan
+		team.AddPart(&store, 1, hash, func() (string, error) { return storePredictions(ctx, c.env.Blobs, slices.Concat(pieces...)) })
+		return c.run(ctx, &store)
+	})
+}
+
+// encodedPiece is a piece of the file of predictions.
+type encodedPiece []byte
+
+// MarshalBinary implements encoding.BinaryMarshaler. The result is not nil, which a team would take for a missing result.
+func (e *encodedPiece) MarshalBinary() ([]byte, error) {
+	if *e == nil {
+		return []byte{}, nil
+	}
+	return *e, nil
+}
+
+// UnmarshalBinary implements encoding.BinaryUnmarshaler. It keeps data, which a team never modifies.
+func (e *encodedPiece) UnmarshalBinary(data []byte) error {
+	*e = data
+	return nil
+}
+
+// encodePiece returns piece k of the file of predictions.
+func (p *prediction) encodePiece(k, pieces int) (encodedPiece, error) {
 	known, items, err := p.knownAnswers()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	write := predictions.Write
-	if len(p.ids) > 0 {
-		write = predictions.WriteWithIDs
-	}
+	piece := predictions.Piece{Index: k, Count: pieces, Answers: len(p.logits), HasIDs: len(p.ids) > 0}
 	var file bytes.Buffer
-	if err := write(&file, p.each(known, items)); err != nil {
-		return "", err
-	}
-	if hash, err = lake.Write(ctx, b, file.Bytes()); err != nil {
+	err = piece.Write(&file, p.each(known, items))
+	return file.Bytes(), err
+}
+
+func storePredictions(ctx context.Context, b lake.Blobs, file []byte) (string, error) {
+	hash, err := lake.Write(ctx, b, file)
+	if err != nil {
 		return "", fmt.Errorf("store predictions: %w", err)
 	}
 	return hash, nil

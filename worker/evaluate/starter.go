@@ -17,19 +17,30 @@ type ratedAnswer struct {
 
 // starterLogits returns the starter model's logit for each predicted answer of the test set. The starter has seen the
 // training set as live answers. The sets must be plain; see sequence.Set.Plain.
-func starterLogits(training, test *sequence.Set, skillCount int) (logits []float32) {
-	var skills, items sumsByID
+func starterLogits(training, test *sequence.Set, skillCount int) []float32 {
+	return fitStarter(training, skillCount).predict(test, skillCount)
+}
+
+// starterSums holds what the starter model learns from the training answers.
+type starterSums struct{ skills, items sumsByID }
+
+func fitStarter(training *sequence.Set, skillCount int) *starterSums {
+	var s starterSums
 	rateAnswers(training, skillCount, func(a ratedAnswer) {
 		p := kernels.Sigmoid(a.logit)
-		skills.of(a.skill).AddProbability(p, a.correct)
+		s.skills.of(a.skill).AddProbability(p, a.correct)
 		if a.item != 0 {
-			items.of(a.item).AddProbability(p, a.correct)
+			s.items.of(a.item).AddProbability(p, a.correct)
 		}
 	})
-	logits = make([]float32, 0, test.Answers())
+	return &s
+}
+
+func (s *starterSums) predict(test *sequence.Set, skillCount int) []float32 {
+	logits := make([]float32, 0, test.Answers())
 	rateAnswers(test, skillCount, func(a ratedAnswer) {
 		if a.isPredicted {
-			logits = append(logits, a.logit+rating.Easiness(*skills.of(a.skill), *items.of(a.item)))
+			logits = append(logits, a.logit+rating.Easiness(*s.skills.of(a.skill), *s.items.of(a.item)))
 		}
 	})
 	return logits

@@ -9,8 +9,10 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/worker/task"
+	"cohort/worker/team"
 	"cohort/worker/team/teamtest"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
@@ -68,6 +70,18 @@ func TestEvaluate_GivesTheSameResultOnAnyNumberOfWorkers(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A team may have members of the previous release, which must build the same plans.
+func TestIsBalanced_KeepsThePlansOfEarlierVersions(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[int]bool{featurelevel.BalancedEvaluations - 1: false, featurelevel.BalancedEvaluations: true} {
+		c := &comparison{team: &team.Team{}}
+		c.a.Stage = wire.Stage{Kind: stagekind.Evaluate, Code: stagekind.VersionAt(stagekind.Evaluate, level)}
+		if got := c.isBalanced(); got != want {
+			t.Errorf("level %d: isBalanced() = %t, want %t", level, got, want)
+		}
 	}
 }
 

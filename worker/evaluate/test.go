@@ -94,7 +94,10 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 	r.Outputs = map[string]string{}
 	var p team.Plan
 	out.addTest(&p, c, z)
-	b := c.addBaselines(ctx, &p, made.answers)
+	b, err := c.addBaselines(ctx, &p, made.answers)
+	if err != nil {
+		return r, err
+	}
 	if storesPredictions {
 		c.addPredictions(ctx, &p, &made, r.Outputs)
 	}

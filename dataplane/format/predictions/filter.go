@@ -60,7 +60,7 @@ func (omits Filter) Copy(w io.Writer, r io.Reader, keepIDs bool) error {
 			return nil
 		})
 	}
-	return write(out, kept, hasIDs && keepIDs)
+	return Piece{Count: 1, HasIDs: hasIDs && keepIDs}.Write(out, kept)
 }
 
 // failingWriter writes to w until err is set.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"math"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -13,33 +14,68 @@ import (
 
 // Write writes answers as a stream. The output is deterministic, and is smaller if each student's answers are
 // consecutive. The stream has no IDs, so releases below feature level 19 can read it.
-func Write(w io.Writer, answers iter.Seq[Answer]) error { return write(w, answers, false) }
+func Write(w io.Writer, answers iter.Seq[Answer]) error { return Piece{Count: 1}.Write(w, answers) }
 
 // WriteWithIDs is like Write, but also stores each answer's ID.
-func WriteWithIDs(w io.Writer, answers iter.Seq[Answer]) error { return write(w, answers, true) }
+func WriteWithIDs(w io.Writer, answers iter.Seq[Answer]) error {
+	return Piece{Count: 1, HasIDs: true}.Write(w, answers)
+}
 
-func write(w io.Writer, answers iter.Seq[Answer], hasIDs bool) error {
-	b := newBatch(hasIDs)
+// Piece is one of several consecutive pieces of a stream, which can be written independently. Their concatenation has the bytes
+// that Write or WriteWithIDs writes.
+type Piece struct {
+	Index, Count int
+	Answers      int // in the whole stream; not needed if Count is 1
+	HasIDs       bool
+}
+
+// firstRow returns the row with which piece k begins. Pieces consist of whole record batches.
+func (p Piece) firstRow(k int) int {
+	if k == p.Count {
+		return math.MaxInt
+	}
+	batches := (p.Answers + batchRows - 1) / batchRows
+	return k * batches / p.Count * batchRows
+}
+
+// Write writes the piece. answers begins with the first answer of the whole stream, because the dictionaries depend on the
+// earlier answers.
+func (p Piece) Write(w io.Writer, answers iter.Seq[Answer]) error {
+	first, end := p.firstRow(p.Index), p.firstRow(p.Index+1)
+	if first == end {
+		return nil
+	}
+	b := newBatch(p.HasIDs)
+	sink := &switchedWriter{io.Discard}
 	// With dictionary deltas, a batch stores only the dictionary entries that earlier batches have not stored.
-	out := ipc.NewWriter(w, ipc.WithSchema(b.schema), ipc.WithZstd(), ipc.WithCompressConcurrency(1), ipc.WithDictionaryDeltas(true))
+	out := ipc.NewWriter(sink, ipc.WithSchema(b.schema), ipc.WithZstd(), ipc.WithCompressConcurrency(1), ipc.WithDictionaryDeltas(true))
+	if first == 0 {
+		sink.Writer = w
+	}
+	rows := 0
 	for a := range answers {
-		b.add(&a)
-		if b.logits.Len() == batchRows {
+		if rows < first {
+			b.addNames(&a, rows >= first-batchRows)
+		} else {
+			b.add(&a)
+		}
+		rows++
+		// The batch before the piece has no rows, and is discarded. It gives the writer the dictionaries that the earlier pieces store.
+		if rows >= first && rows%batchRows == 0 {
 			if err := b.writeTo(out); err != nil {
 				return err
 			}
+			sink.Writer = w
+		}
+		if rows == end {
+			return nil
 		}
 	}
-	if b.logits.Len() > 0 {
-		if err := b.writeTo(out); err != nil {
-			return err
-		}
-	}
-	if err := out.Close(); err != nil {
-		return fmt.Errorf("finish writing predictions: %w", err)
-	}
-	return nil
+	return b.finish(out)
 }
+
+// switchedWriter is a writer whose destination can be replaced.
+type switchedWriter struct{ io.Writer }
 
 // batch collects the answers of a record batch.
 type batch struct {
@@ -90,6 +126,28 @@ func (b *batch) add(a *Answer) {
 	}
 }
 
+// addNames adds an answer's names to the dictionaries, without adding a row. Each batch has its own dictionary of students.
+func (b *batch) addNames(a *Answer, isInBatch bool) {
+	b.items.addName(a.Item)
+	b.skills.addName(a.Skill)
+	if isInBatch {
+		b.students.addName(a.Student)
+	}
+}
+
+// finish writes the remaining rows and the end of the stream.
+func (b *batch) finish(out *ipc.Writer) error {
+	if b.logits.Len() > 0 {
+		if err := b.writeTo(out); err != nil {
+			return err
+		}
+	}
+	if err := out.Close(); err != nil {
+		return fmt.Errorf("finish writing predictions: %w", err)
+	}
+	return nil
+}
+
 // writeTo writes the batch and resets it. It keeps the item and skill dictionaries, because those names recur.
 func (b *batch) writeTo(out *ipc.Writer) error {
 	rows := int64(b.logits.Len())
@@ -121,10 +179,15 @@ func newDictionaryBuilder() *dictionaryBuilder {
 }
 
 func (n *dictionaryBuilder) add(text string) {
+	n.addName(text)
+	n.rows.Append(n.last)
+}
+
+// addName sets n.last to the number of a text.
+func (n *dictionaryBuilder) addName(text string) {
 	if len(n.texts) == 0 || text != n.texts[n.last] { // students and skills come in runs
 		n.last = n.numberOf(text)
 	}
-	n.rows.Append(n.last)
 }
 
 // numberOf returns the number of a text, which it adds to the dictionary if necessary.
