@@ -41,6 +41,7 @@ var (
 	seedsFlag    = flag.String("seeds", "1,2,3,4,5", "values of train.seed")
 	batchesFlag  = flag.String("batches", "auto,large", "values of train.batch_scaling, train.batch or both, each with an optional train.lr, as in large+64@0.02")
 	epochsFlag   = flag.Int("epochs", 0, "train.epochs; 0 selects the default")
+	lengthFlag   = flag.String("length", "", "train.length; empty selects the default")
 )
 
 // BenchmarkBatch compares the test AUC of rekt at several batch sizes. It runs only the train stage, in this process,
@@ -81,6 +82,9 @@ func batchSettings(b *testing.B, batch, seed string) wire.TrainSettings {
 	}
 	if *epochsFlag > 0 {
 		keys += ", epochs: " + strconv.Itoa(*epochsFlag)
+	}
+	if *lengthFlag != "" {
+		keys += ", length: " + *lengthFlag
 	}
 	spec, err := jobfile.ParseSpec("flags", fmt.Appendf(nil, "name: batch\ndata: {events: log.csv}\nmodel: {kind: rekt}\ntrain: {%s}\n", keys))
 	if err != nil {
