@@ -24,6 +24,7 @@ func (p *program) benchClusterCommand() *cli.Command {
 	c := p.command("cluster", "FILE", "time your job on your cluster, and recommend a number of workers", flags, p.benchCluster)
 	c.Description = `Reads the data of a job file once, and then runs its stages up to the evaluation with each
 number of workers, without the cache. It omits searches, cross-validation and exec stages.
+Before it recommends more than the smallest size, it repeats one run to measure the noise.
 
 The jobs have the lowest priority and fire no alert. They change no schedule, model version,
 deployment or stored answers. See "cohort docs sizing".
@@ -125,9 +126,12 @@ func listBenchmarkWorkers(ctx context.Context, api *client.Client) ([]wire.NodeV
 func (p *program) benchmarkFollower(api *client.Client, runs int) func(context.Context, string, sizing.Size) (bool, error) {
 	started := 0
 	return func(ctx context.Context, job string, size sizing.Size) (hadOutage bool, err error) {
-		if size.Workers == 0 {
+		switch {
+		case size.Workers == 0:
 			p.inform("reading the data (job %s)", job)
-		} else {
+		case started == runs:
+			p.inform("\nsecond run on %s, to measure the spread of the times (job %s)", size, job)
+		default:
 			started++
 			p.inform("\nrun %d of %d, on %s (job %s)", started, runs, size, job)
 		}

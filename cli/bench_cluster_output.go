@@ -28,7 +28,11 @@ func (p *program) printSizing(r *sizing.Report) error {
 		p.printDisturbances("Stage "+s.Name, r.Reading.Disturbances)
 	}
 	for _, run := range r.Runs {
-		p.printDisturbances("The run on "+run.String(), run.Disturbances)
+		p.printRunConditions("The run on "+run.String(), run)
+	}
+	if r.Repeat != nil {
+		p.printf("A second run on %s took %s.\n", r.Repeat.Size, formatStageTime(r.Repeat.MS))
+		p.printRunConditions("The second run", *r.Repeat)
 	}
 	p.printWeightsComparison(r)
 	if r.Epochs > 0 {
@@ -79,6 +83,13 @@ func timeOfStage(run sizing.Run, name string) string {
 	return "-"
 }
 
+func (p *program) printRunConditions(subject string, run sizing.Run) {
+	p.printDisturbances(subject, run.Disturbances)
+	if run.Unchecked != "" {
+		p.printf("%s could not be checked for other load, because %s.\n", subject, run.Unchecked)
+	}
+}
+
 func (p *program) printDisturbances(subject string, disturbances []string) {
 	if len(disturbances) > 0 {
 		p.printf("%s was disturbed: %s.\n", subject, strings.Join(disturbances, "; "))
@@ -93,7 +104,7 @@ func (p *program) printWeightsComparison(r *sizing.Report) {
 	case r.WeightsNote != "":
 		p.printf("The weights are not comparable, because %s.\n", r.WeightsNote)
 	default:
-		for _, run := range r.Runs {
+		for _, run := range r.AllRuns() {
 			p.printf("The run on %s produced the weights sha256:%.12s.\n", run.Size, run.Weights)
 		}
 	}

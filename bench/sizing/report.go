@@ -3,22 +3,19 @@ package sizing
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
-// minSavingPercent is the part of a run's time that more hardware must save to be recommended. Each size runs only once, so a smaller
-// difference may also be noise.
-const minSavingPercent = 20
-
 // Report is the result of a benchmark.
 type Report struct {
 	Epochs  int   `json:"epochs,omitempty"`  // see Benchmark.Epochs
 	Reading *Run  `json:"reading,omitempty"` // absent if the job trains on an imported dataset
 	Runs    []Run `json:"runs"`
+	// Repeat is a second run of one size, which shows the spread of the times. It is absent unless the advice depends on the spread.
+	Repeat *Run `json:"repeat,omitempty"`
 	// EqualWeights is true if all runs have produced the same weights.
 	EqualWeights bool `json:"equal_weights"`
 	// WeightsNote says why the weights may differ. Different weights without a note are a fault.
@@ -37,6 +34,8 @@ type Run struct {
 	Dataset      string   `json:"dataset,omitempty"`
 	Weights      string   `json:"weights_sha256,omitempty"`
 	Disturbances []string `json:"disturbances,omitempty"`
+	// Unchecked says why the CPU readings cannot show whether other work took the workers' cores.
+	Unchecked string `json:"unchecked,omitempty"`
 
 	limiting Stage
 	isErased bool // an erasure has removed the weights, and may have replaced Dataset
@@ -48,13 +47,6 @@ type Stage struct {
 	MS      int64  `json:"duration_ms"`
 	Workers int    `json:"workers"`
 	wire.StageUsage
-}
-
-// Recommendation is the smallest size that is nearly as fast as the fastest size.
-type Recommendation struct {
-	Size
-	Stage string `json:"limiting_stage"` // the longest stage on the run's critical path
-	Text  string `json:"text"`
 }
 
 // describeRun returns the measurement of a job that has succeeded.
@@ -104,8 +96,19 @@ func (r *Report) summarize(isBF16 bool) {
 	for k := range r.Runs {
 		r.Runs[k].Speedup = float64(max(r.Runs[0].MS, 1)) / float64(max(r.Runs[k].MS, 1))
 	}
-	r.EqualWeights, r.WeightsNote = compareWeights(r.Runs, isBF16)
-	r.Recommendation = recommendSize(r.Runs)
+	r.EqualWeights, r.WeightsNote = compareWeights(r.AllRuns(), isBF16)
+	r.Recommendation = recommendSize(r.Runs, r.Repeat)
+}
+
+// AllRuns returns the runs, with the repeat after the first run of its size.
+func (r *Report) AllRuns() (all []Run) {
+	for _, run := range r.Runs {
+		all = append(all, run)
+		if r.Repeat != nil && r.Repeat.Size == run.Size {
+			all = append(all, *r.Repeat)
+		}
+	}
+	return all
 }
 
 // compareWeights returns the values of Report.EqualWeights and Report.WeightsNote.
@@ -123,25 +126,4 @@ func compareWeights(runs []Run, isBF16 bool) (areEqual bool, note string) {
 		}
 	}
 	return note == "", note
-}
-
-// recommendSize chooses among runs that are in the order of ChooseSizes.
-func recommendSize(runs []Run) *Recommendation {
-	fastest := slices.MinFunc(runs, func(a, b Run) int { return cmp.Compare(a.MS, b.MS) })
-	isFastEnough := func(run Run) bool { return 100*(run.MS-fastest.MS) <= minSavingPercent*run.MS }
-	k := slices.IndexFunc(runs, isFastEnough)
-	chosen := runs[k]
-
-	advice := fmt.Sprintf("Use %s, because no larger size saved more than %d %%", chosen.Size, minSavingPercent)
-	if len(runs) == 1 {
-		advice = fmt.Sprintf("Only the run on %s was measured", chosen.Size)
-	} else if k == len(runs)-1 {
-		advice = fmt.Sprintf("Use %s, the largest size that was measured", chosen.Size)
-	}
-	percent := 100 * chosen.limiting.MS / max(chosen.MS, 1)
-	text := fmt.Sprintf("%s; stage %s limits that run, with %d %% of its time.", advice, chosen.limiting.Name, percent)
-	if slices.ContainsFunc(runs, func(run Run) bool { return len(run.Disturbances) > 0 }) {
-		text += " Repeat the benchmark before you rely on this, because it was disturbed."
-	}
-	return &Recommendation{Size: chosen.Size, Stage: chosen.limiting.Name, Text: text}
 }

@@ -6,29 +6,6 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestRecommendSize_ChoosesSmallestSizeThatIsNearlyFastest(t *testing.T) {
-	for name, c := range map[string]struct {
-		times []int64 // for 1, 2, 4, … workers
-		want  int
-	}{
-		"one run":           {times: []int64{100}, want: 1},
-		"scales":            {times: []int64{100, 55, 30}, want: 4},
-		"levels off":        {times: []int64{100, 50, 42, 40}, want: 2},
-		"gains add up":      {times: []int64{100, 85, 72, 61}, want: 4},
-		"gets slower again": {times: []int64{100, 60, 120}, want: 2},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var runs []Run
-			for k, ms := range c.times {
-				runs = append(runs, Run{Size: Size{Workers: 1 << k}, MS: ms})
-			}
-			if got := recommendSize(runs); got.Workers != c.want {
-				t.Errorf("recommendation = %q, want %d workers", got.Text, c.want)
-			}
-		})
-	}
-}
-
 func TestFindLimitingStage_IgnoresLongerStageBesideCriticalPath(t *testing.T) {
 	stages := []wire.StageView{
 		{Stage: wire.Stage{Name: "validate", Ended: 10}},
@@ -66,5 +43,17 @@ func TestCompareWeights_ExcusesOnlyErasureAndBF16(t *testing.T) {
 				t.Errorf("note = %q, want a note: %t", note, c.wantNote)
 			}
 		})
+	}
+}
+
+func TestSummarize_ComparesWeightsOfRepeat(t *testing.T) {
+	onCPU := Run{Size: Size{Workers: 1}, Weights: "a"}
+	onGPU := Run{Size: Size{Workers: 1, GPU: true}, Weights: "b"}
+	for weights, wantNote := range map[string]bool{"a": true, "wrong": false} {
+		r := Report{Runs: []Run{onCPU, onGPU}, Repeat: &Run{Size: onCPU.Size, Weights: weights}}
+		r.summarize(true)
+		if hasNote := r.WeightsNote != ""; hasNote != wantNote {
+			t.Errorf("weights %s: note = %q, want a note: %t", weights, r.WeightsNote, wantNote)
+		}
 	}
 }

@@ -28,6 +28,7 @@ type Cluster interface {
 	Stop(ctx context.Context, id string, s wire.StopRequest) (wire.SubmitReply, error)
 	JobStages(ctx context.Context, id, stages string) (wire.JobView, error)
 	ListJobs(ctx context.Context, q client.JobQuery) ([]wire.JobView, error)
+	Nodes(ctx context.Context) ([]wire.NodeView, error)
 }
 
 // Benchmark is a series of jobs that run one after another.
@@ -69,6 +70,15 @@ func (b Benchmark) measureAll(ctx context.Context, r *Report) error {
 		}
 		r.Runs = append(r.Runs, run)
 	}
+	size, isNeeded := chooseRepeat(r.Runs)
+	if !isNeeded {
+		return nil
+	}
+	repeat, err := b.measure(ctx, q, size)
+	if err != nil {
+		return err
+	}
+	r.Repeat = &repeat
 	return nil
 }
 
@@ -84,7 +94,9 @@ func (b Benchmark) measure(ctx context.Context, q wire.BenchmarkRequest, size Si
 	if err != nil {
 		return Run{}, err
 	}
+	stopWatching := b.watchNodes(ctx)
 	hadOutage, err := b.Await(ctx, id, size)
+	readings := stopWatching()
 	if err != nil {
 		return Run{}, b.stop(ctx, id, err)
 	}
@@ -101,6 +113,11 @@ func (b Benchmark) measure(ctx context.Context, q wire.BenchmarkRequest, size Si
 	if hadOutage {
 		run.Disturbances = append(run.Disturbances, "the cluster was unreachable for a while")
 	}
+	verdict := judgeContention(run, describeLoads(j, readings))
+	if verdict.disturbance != "" {
+		run.Disturbances = append(run.Disturbances, verdict.disturbance)
+	}
+	run.Unchecked = verdict.unchecked
 	return run, nil
 }
 

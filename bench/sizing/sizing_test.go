@@ -43,6 +43,8 @@ func (c *fakeCluster) ListJobs(context.Context, client.JobQuery) ([]wire.JobView
 	return []wire.JobView{c.other}, nil
 }
 
+func (c *fakeCluster) Nodes(context.Context) ([]wire.NodeView, error) { return nil, nil }
+
 func TestRun_StopsJobAndKeepsEarlierRunsAfterInterruption(t *testing.T) {
 	for name, stopErr := range map[string]error{"reachable": nil, "unreachable": errors.New("connection refused")} {
 		t.Run(name, func(t *testing.T) {
@@ -105,6 +107,49 @@ func TestRun_NamesDisturbances(t *testing.T) {
 			}
 			if text := r.Recommendation.Text; strings.Contains(text, "Repeat") != (c.want != nil) {
 				t.Errorf("recommendation = %q, want advice to repeat only a disturbed benchmark", text)
+			}
+		})
+	}
+}
+
+// timedCluster reports that its jobs took the given times, in the order of their submission.
+type timedCluster struct {
+	fakeCluster
+	seconds []int64
+}
+
+func (c *timedCluster) JobStages(_ context.Context, id, _ string) (wire.JobView, error) {
+	j := wire.JobView{Job: wire.Job{ID: id, Ended: 1000 * c.seconds[0]}, Stages: []wire.StageView{{Workers: []string{"a", "b"}}}}
+	c.seconds = c.seconds[1:]
+	return j, nil
+}
+
+func (c *timedCluster) ListJobs(context.Context, client.JobQuery) ([]wire.JobView, error) {
+	return nil, nil
+}
+
+func TestRun_RepeatsSmallerSizeBeforeRecommendingLargerSize(t *testing.T) {
+	for name, c := range map[string]struct {
+		seconds    []int64 // of the reading, the runs on 1 and 2 workers, and the repeat
+		wantRepeat bool
+		want       int
+	}{
+		"no saving":   {seconds: []int64{1, 100, 90}, want: 1},
+		"real saving": {seconds: []int64{1, 100, 50, 98}, wantRepeat: true, want: 2},
+		"noise":       {seconds: []int64{1, 100, 50, 55}, wantRepeat: true, want: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := Benchmark{Cluster: &timedCluster{seconds: c.seconds}, Spec: parseSpec(t, ""), Sizes: []Size{{Workers: 1}, {Workers: 2}}}
+			b.Await = func(context.Context, string, Size) (bool, error) { return false, nil }
+			r, err := b.Run(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if hasRepeat := r.Repeat != nil; hasRepeat != c.wantRepeat {
+				t.Errorf("repeat = %+v, want a repeat: %t", r.Repeat, c.wantRepeat)
+			}
+			if r.Recommendation.Workers != c.want {
+				t.Errorf("recommendation = %q, want %d workers", r.Recommendation.Text, c.want)
 			}
 		})
 	}
