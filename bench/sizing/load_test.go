@@ -81,3 +81,10 @@ func measureMinute(t *testing.T, read func(poll int) (*wire.MachineUse, error)) 
 	})
 	return run
 }
+
+func TestAverageReadings_KeepsHostWithoutPort(t *testing.T) {
+	got := averageReadings([]nodeReading{{addr: "10.0.0.1:7075"}}, 1000)
+	if got.host != "10.0.0.1" {
+		t.Errorf("host = %q, want 10.0.0.1", got.host)
+	}
+}
