@@ -12,6 +12,7 @@ import (
 	"cohort/dataplane/support/sleep"
 	"cohort/kernels/cuda"
 	"cohort/worker/device"
+	"cohort/worker/task"
 )
 
 const (
@@ -84,14 +85,11 @@ func (n *Node) checkGPU(ctx context.Context, ordinal int) {
 	switch {
 	case ctx.Err() != nil:
 	case errors.Is(err, device.ErrWrongResults):
-		n.mu.Lock()
-		n.gpus.wrong[ordinal] = true
-		n.mu.Unlock()
-		n.suspendGPU(ordinal, "it computes wrong results, and is not checked again until the worker is restarted", err)
+		n.suspendWrongGPU(ordinal, err)
 	case err != nil:
 		n.suspendGPU(ordinal, "it failed its check", err)
 	default:
-		n.setGPUFault(ordinal, "")
+		n.setGPUFault(ordinal, "", false)
 	}
 }
 
@@ -136,6 +134,10 @@ func (n *Node) gpuOpener(ctx context.Context, t *runningTask) func(cuda.Options)
 
 // recordGPUUse records the outcome of a task that used a GPU.
 func (n *Node) recordGPUUse(use gpuUse, err error) {
+	if wrong, ok := errors.AsType[*task.WrongGPUError](err); ok {
+		n.suspendWrongGPU(use.ordinal, errors.New(wrong.Reason))
+		return
+	}
 	n.mu.Lock()
 	mustSuspend := n.gpus.record(use, err)
 	n.mu.Unlock()
@@ -144,20 +146,35 @@ func (n *Node) recordGPUUse(use gpuUse, err error) {
 	}
 }
 
+// suspendGPU suspends a GPU until it passes a check.
 func (n *Node) suspendGPU(ordinal int, reason string, err error) {
-	n.log.Error("a GPU is suspended", "gpu", ordinal, "reason", reason, "error", err)
-	first, _, _ := strings.Cut(err.Error(), "\n")
-	n.setGPUFault(ordinal, reason+": "+first)
+	n.setGPUFault(ordinal, n.logGPUFault(ordinal, reason, err), false)
 }
 
-// setGPUFault suspends a GPU, or offers it again if reason is empty. The next lease renewal informs the coordinator.
-func (n *Node) setGPUFault(ordinal int, reason string) {
+// suspendWrongGPU suspends a GPU until the worker is restarted.
+func (n *Node) suspendWrongGPU(ordinal int, err error) {
+	const reason = "it computes wrong results, and is not checked again until the worker is restarted"
+	n.setGPUFault(ordinal, n.logGPUFault(ordinal, reason, err), true)
+}
+
+// logGPUFault logs why a GPU is suspended, and returns that explanation in one line.
+func (n *Node) logGPUFault(ordinal int, reason string, err error) string {
+	n.log.Error("a GPU is suspended", "gpu", ordinal, "reason", reason, "error", err)
+	first, _, _ := strings.Cut(err.Error(), "\n")
+	return reason + ": " + first
+}
+
+// setGPUFault suspends a GPU, or offers it again if reason is empty. The next lease renewal informs the coordinator. Nothing replaces
+// a suspension for wrong results, not even a check that was already due.
+func (n *Node) setGPUFault(ordinal int, reason string, isWrong bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.gpus.suspended[ordinal] != reason {
-		n.gpus.suspended[ordinal] = reason
-		n.renewSoon()
+	if n.gpus.wrong[ordinal] || n.gpus.suspended[ordinal] == reason {
+		return
 	}
+	n.gpus.wrong[ordinal] = isWrong
+	n.gpus.suspended[ordinal] = reason
+	n.renewSoon()
 }
 
 // offered returns the resources that the node offers, its GPUs, and the faults that these results reflect.

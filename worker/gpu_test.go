@@ -14,6 +14,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/kernels/cuda"
 	"cohort/kernels/kerneltest"
+	"cohort/worker/task"
 )
 
 // faultyGPU is a GPU that fails with cuda.ErrLost at its first allocation.
@@ -124,4 +125,40 @@ func TestGPU_IsNotOfferedAfterRepeatedFaults(t *testing.T) {
 		t.Errorf("without the GPU: %s", result.Error)
 	}
 	c.await(t, "another registration", func() bool { return offered() == [3]int{100, 0, 0} })
+}
+
+func TestRecordGPUUse_SuspendsWrongGPUUntilRestart(t *testing.T) {
+	t.Parallel()
+	c := newCluster()
+	cfg := testConfig(t, c)
+	cfg.GPUs = make([]wire.GPU, 2)
+	cfg.OpenGPU = func(context.Context, cuda.Options) (cuda.Device, error) { return nil, cuda.ErrLost } // avoids the slow check
+	n, err := Start(context.Background(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeNode(t, c, n)
+	if err := n.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for ordinal := range cfg.GPUs {
+		n.setGPUFault(ordinal, "", false)
+	}
+
+	wrong := fmt.Errorf("train: %w", &task.WrongGPUError{Reason: "one bit"})
+	n.recordGPUUse(gpuUse{ordinal: 1}, wrong)
+	n.setGPUFault(1, "", false) // a check that was already due has passed
+	if got := n.nextGPUPause(1); got != 0 {
+		t.Errorf("next check after %v, want none", got)
+	}
+
+	n.checkAfterFailure(t.Context(), t.Context(), wrong)
+	var registered wire.Node
+	c.update(func() { registered = c.nodes[len(c.nodes)-1] })
+	if got, want := registered.Resources.GPUs, (wire.GPUs{100, 0}); got != want {
+		t.Errorf("offered GPUs = %v, want %v", got, want)
+	}
+	if registered.Fault != nil {
+		t.Errorf("the worker's fault = %+v, want none", registered.Fault)
+	}
 }

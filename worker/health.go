@@ -160,10 +160,12 @@ func (n *Node) recordWrongArithmetic(reason string) {
 // task, so the attempt does not count against its retries.
 func (n *Node) checkAfterFailure(ctx, work context.Context, err error) {
 	wrong, isWrong := errors.AsType[*task.WrongArithmeticError](err)
+	_, isWrongGPU := errors.AsType[*task.WrongGPUError](err)
 	_, isOverflow := errors.AsType[*kernels.NonFiniteError](err)
 	switch {
 	case isWrong:
 		n.recordWrongArithmetic(wrong.Reason)
+	case isWrongGPU: // recordGPUUse has suspended the GPU
 	case isOverflow: // fails the job, unless this worker's arithmetic is the cause
 		n.checkArithmetic(ctx)
 	case ctx.Err() == nil && err != nil && causeOf(work, err) == wire.CauseTask:

@@ -107,14 +107,7 @@ func trainOnMachine(t *testing.T, m *gpuMachine, jobs ...string) (hashes []strin
 		w.net.Delay(5*time.Millisecond, 20*time.Millisecond) // so that training outlasts the backoff after a fault
 		w.leader()
 		w.startWorker("w1")
-		var events bytes.Buffer
-		if _, err := simulate.WriteCSV(&events, simulate.Config{Students: 40, Skills: 4, Answers: 10, Seed: 5}); err != nil {
-			t.Fatal(err)
-		}
-		hash, _, err := w.blobs.Put(t.Context(), &events)
-		if err != nil {
-			t.Fatal(err)
-		}
+		hash := w.putGPULog()
 		api := w.client("person")
 		var ids []string
 		for k, job := range jobs {
@@ -132,6 +125,20 @@ func trainOnMachine(t *testing.T, m *gpuMachine, jobs ...string) (hashes []strin
 		}
 	})
 	return hashes
+}
+
+// putGPULog stores the log for gpuJob, and returns its hash.
+func (w *simCluster) putGPULog() string {
+	w.t.Helper()
+	var events bytes.Buffer
+	if _, err := simulate.WriteCSV(&events, simulate.Config{Students: 40, Skills: 4, Answers: 10, Seed: 5}); err != nil {
+		w.t.Fatal(err)
+	}
+	hash, _, err := w.blobs.Put(w.t.Context(), &events)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return hash
 }
 
 func (w *simCluster) awaitWeights(api *client.Client, job string) (hash string) {
@@ -160,8 +167,8 @@ func trainOnFourGPUs(t *testing.T, lostAfter int, jobs ...string) [4]int {
 	}
 	updates := m.countUpdates()
 	t.Logf("updates by GPU: %v; weights: %.12s", updates, got)
-	if min(updates[0], updates[1], updates[2], updates[3]) == 0 {
-		t.Errorf("got the updates %v by GPU, want some on each", updates)
+	if min(updates[0], updates[1], updates[2], updates[3]) <= 1 {
+		t.Errorf("got the updates %v by GPU, want more than the check's update on each", updates)
 	}
 	return updates
 }

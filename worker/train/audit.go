@@ -47,11 +47,16 @@ type auditedStep struct {
 
 // shareOf returns the sequences of a rank.
 func (s *auditedStep) shareOf(rank int) []kernels.Sequence {
-	share := make([]kernels.Sequence, len(s.parts[rank]))
-	for k, index := range s.parts[rank] {
-		share[k] = s.all[index]
+	return selectSequences(s.all, s.parts[rank])
+}
+
+// selectSequences returns the sequences with the given indices.
+func selectSequences(all []kernels.Sequence, indices []int) []kernels.Sequence {
+	selected := make([]kernels.Sequence, len(indices))
+	for k, index := range indices {
+		selected[k] = all[index]
 	}
-	return share
+	return selected
 }
 
 // beginRound exchanges the members' kinds, and checks that members of one kind start the round with the same weights. Otherwise a

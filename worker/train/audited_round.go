@@ -20,6 +20,7 @@ import (
 type arithmetic struct {
 	kind      int64                          // see auditor.kinds
 	reference func() (closingNetwork, error) // see auditor.reference
+	cpu       func() (closingNetwork, error) // opens an engine with the task's CPU kernels; nil if reference is nil
 }
 
 // arithmeticOf returns the arithmetic of a task whose engine has the given path. In bf16 on a GPU, the bits depend on
@@ -30,11 +31,13 @@ func arithmeticOf(env task.Env, a wire.Assignment, c dkt.Config, s wire.TrainSet
 		return arithmetic{kind: gpuKind(env, a)}
 	}
 
-	// The reference engine runs the portable kernels on the CPU.
 	a.Task.Granted.GPUs = wire.GPUs{}
-	s.Train.Kernels = string(vector.Portable)
-	openReference := func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, s.Train, s.Window) }
-	return arithmetic{reference: openReference}
+	onCPU := func(kernels string) func() (closingNetwork, error) {
+		t := s.Train
+		t.Kernels = kernels
+		return func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, t, s.Window) }
+	}
+	return arithmetic{reference: onCPU(string(vector.Portable)), cpu: onCPU(s.Train.Kernels)}
 }
 
 // gpuKind returns a digest of the model and the driver of a task's GPU. If the GPU has no description, it digests the

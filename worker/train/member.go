@@ -48,10 +48,17 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 		Steps:      m.monitor.stepsIn,
 		StepTime:   m.monitor.medianStep,
 		Wait:       m.reportWaiting,
-		MustReport: DiscardsState,
+		MustReport: mustReport,
 		Dense:      j.level < featurelevel.SparseGradients,
 	})
 	return m
+}
+
+// mustReport implements rounds.Work.MustReport. A task must report all evidence of wrong arithmetic.
+func mustReport(err error) bool {
+	_, blamesWorker := errors.AsType[*task.WrongArithmeticError](err)
+	_, blamesGPU := errors.AsType[*task.WrongGPUError](err)
+	return DiscardsState(err) || blamesWorker || blamesGPU
 }
 
 // train takes part in successive rounds until training ends. It fails like rounds.Member.Run.
@@ -101,6 +108,9 @@ func (m *member) takePartInRound(ctx context.Context, g *collective.Group, r wir
 		member.Turn = func() bool { return m.env.Updates.HasRoundAfter(r.Number) }
 	}
 	if err := m.agreeOnState(ctx, g, member, r); err != nil {
+		return err
+	}
+	if err := m.j.checkGPU(m.st, member); err != nil {
 		return err
 	}
 	err := m.trainInRound(ctx, g, member, r)

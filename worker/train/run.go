@@ -42,6 +42,8 @@ type Job struct {
 	hasLength  bool                  // true if the stage must output lengthFile
 	hasBatch   bool                  // true if the stage must output batchFile
 
+	hasCheckedGPU bool // see checkGPU
+
 	threadBytes      int64 // see ThreadBytes
 	allocatedThreads int   // the engine's threads that have scratch memory, including idle threads
 }

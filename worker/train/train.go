@@ -56,6 +56,9 @@ func CauseOf(err error) wire.Cause {
 	if wrong, ok := errors.AsType[*ArithmeticError](err); ok {
 		return wrong.cause()
 	}
+	if _, ok := errors.AsType[*task.WrongGPUError](err); ok {
+		return wire.CauseNode
+	}
 	if _, ok := errors.AsType[*collective.PeerLostError](err); ok {
 		return wire.CausePeer
 	}
