@@ -7,7 +7,7 @@ import (
 )
 
 // explainMissingGPU returns an explanation if a stage requires a GPU and no ready worker offers a GPU with sufficient
-// compute capability. Otherwise it returns "". If no worker offers any GPU, it returns an explanation only for a stage
+// compute capability. Otherwise it returns "". If no worker has any GPU, it returns an explanation only for a stage
 // that needs bf16, since the default reason already mentions the GPU.
 func (v *View) explainMissingGPU(w *Watch, s *wire.Stage) string {
 	if s.GPU == 0 || s.OrCPU {
@@ -30,6 +30,10 @@ func (v *View) explainMissingGPU(w *Watch, s *wire.Stage) string {
 		}
 	}
 
+	if suspension := v.describeSuspendedGPU(w, s); suspension != "" {
+		return fmt.Sprintf("waits for a GPU (%s): add a worker with a GPU, or set train.gpu to none", suspension)
+	}
+
 	found := "no worker offers a GPU"
 	if bestWorker != "" {
 		found = fmt.Sprintf("the best is %s on worker %s, with %.1f", best.Name, bestWorker, best.Capability)
@@ -42,6 +46,18 @@ func (v *View) explainMissingGPU(w *Watch, s *wire.Stage) string {
 	case bestWorker != "":
 		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later (%s): "+
 			"add a worker with such a GPU, or set train.gpu to none", need, found)
+	}
+	return ""
+}
+
+// describeSuspendedGPU says why the first suspended GPU that could run the stage is suspended. It returns "" if there is no such GPU.
+func (v *View) describeSuspendedGPU(w *Watch, s *wire.Stage) string {
+	for _, n := range v.Nodes(w) {
+		for k, gpu := range n.GPUs {
+			if gpu.Fault != "" && n.Status == wire.NodeReady && n.GPURuns(k, s) {
+				return fmt.Sprintf("GPU %d of worker %s is suspended: %s", k, n.ID, gpu.Fault)
+			}
+		}
 	}
 	return ""
 }
