@@ -400,4 +400,6 @@ const (
 	ChangedSettings = 27
 	// UnreachablePeers records the workers that cannot connect to each other, so that no stage uses them together.
 	UnreachablePeers = 27
+	// CheckedGPUs reserves memory for the step that a training task computes on the CPU to check its GPU.
+	CheckedGPUs = 27
 )

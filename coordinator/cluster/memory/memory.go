@@ -18,6 +18,8 @@ type Data struct {
 	Events int64
 	Skills int64
 	HasIDs bool // whether the answers have IDs
+	// ChecksGPU means that a task may train on a GPU in fp32, and would then repeat a step on the CPU.
+	ChecksGPU bool
 	// Trained holds the settings that the model was trained with. It is set for a stage that serves the model or scores with it.
 	Trained json.RawMessage
 }
@@ -54,10 +56,21 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	if n.Model > 0 && d.Skills > 0 {
 		bytes += modelBytes(n, d, s.Kind != stagekind.Serve && s.Kind != stagekind.Score)
 	}
+	if d.ChecksGPU && level >= featurelevel.CheckedGPUs {
+		bytes += gpuCheckBytes(n, d)
+	}
 	if n.IsNumerous && countsParallelTasks {
 		bytes = max(bytes, negligible)
 	}
 	return toMegabytes(bytes + cacheBytes(s))
+}
+
+// gpuCheckBytes returns the memory of the step that a training task computes on the CPU, while its GPU engine is open.
+func gpuCheckBytes(n stagekind.Memory, d Data) int64 {
+	// The fixed part covers the step's sequences, and the item weights of a rekt model with up to 100,000 items.
+	const fixed = 48 << 20
+	n.Model = 16 // copies of a weight and of its two moments, and the engine's packed copy
+	return fixed + modelBytes(n, d, true)
 }
 
 // garbageBytes returns the garbage that a task holds just before a collection. A worker's heap doubles, but by at most 128 MiB

@@ -176,3 +176,39 @@ func TestEstimate_CoversAWeeklyRunWithIDs(t *testing.T) {
 		t.Errorf("an extraction at the previous level: estimate = %d MiB, want 0", got)
 	}
 }
+
+// Each peak is the growth of a process, in MiB, while it computes the checked step with one thread.
+func TestEstimate_CoversTheCheckOfAGPU(t *testing.T) {
+	t.Parallel()
+	const idle = 90
+	dkt := func(hidden int) jobfile.ModelSpec { return jobfile.ModelSpec{Embed: 200, Hidden: hidden, Layers: 1} }
+	rekt := jobfile.ModelSpec{Kind: jobfile.ReKT, Hidden: 32}
+	for name, c := range map[string]struct {
+		skills   int64
+		settings json.RawMessage
+		peak     int64
+	}{
+		"200 skills":              {skills: 200, settings: settings(t, dkt(100), 100, 640), peak: 25},
+		"5,000 skills":            {skills: 5000, settings: settings(t, dkt(100), 100, 32), peak: 110},
+		"41,000 skills":           {skills: 41470, settings: settings(t, dkt(100), 100, 32), peak: 360},
+		"long windows":            {skills: 5000, settings: settings(t, dkt(200), 200, 256), peak: 412},
+		"rekt with 100,000 items": {skills: 200, settings: settings(t, rekt, 100, 1280), peak: 52},
+	} {
+		t.Run(name, func(t *testing.T) {
+			added := func(level int) int64 {
+				stage := &wire.Stage{Kind: stagekind.Train, Settings: c.settings}
+				data := memory.Data{Events: 1e6, Skills: c.skills}
+				without := memory.Estimate(stage, level, func() memory.Data { return data })
+				data.ChecksGPU = true
+				return memory.Estimate(stage, level, func() memory.Data { return data }) - without
+			}
+			limit := 2*c.peak + idle
+			if got := added(featurelevel.CheckedGPUs); got < c.peak || got > limit {
+				t.Errorf("the check adds %d MB, want %d to %d", got, c.peak, limit)
+			}
+			if got := added(featurelevel.CheckedGPUs - 1); got != 0 {
+				t.Errorf("the check adds %d MB during an upgrade, want 0", got)
+			}
+		})
+	}
+}

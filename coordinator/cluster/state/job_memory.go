@@ -28,9 +28,27 @@ func (v *View) dataOf(s *wire.Stage) memory.Data {
 		return v.trainingDataOf(s)
 	}
 	if d := v.inputDataset(s); d != nil {
-		return memory.Data{Events: d.Events, Skills: d.Skills, HasIDs: v.readsAnswerIDs(s.Job)}
+		return memory.Data{Events: d.Events, Skills: d.Skills, HasIDs: v.readsAnswerIDs(s.Job), ChecksGPU: v.checksGPU(s)}
 	}
 	return memory.Data{}
+}
+
+// checksGPU returns the value of memory.Data.ChecksGPU. A stage that may use the CPU instead needs no memory for the check in a
+// cluster without GPUs.
+func (v *View) checksGPU(s *wire.Stage) bool {
+	if s.GPU == 0 {
+		return false
+	}
+	if !s.OrCPU {
+		isBF16 := s.MinCapability() == wire.MinCapabilityBF16
+		return !isBF16
+	}
+	for n := range eachRecord[wire.Node](v, tableNodes, "id") {
+		if n.Usable() && n.Resources.GPUs.First() != wire.NoGPU {
+			return true
+		}
+	}
+	return false
 }
 
 // readsAnswerIDs reports whether a job imports or extracts answers that have IDs. Attempts always have IDs. The result is

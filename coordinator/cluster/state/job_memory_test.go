@@ -31,3 +31,37 @@ func TestMemoryFor_CountsAnswerIDs(t *testing.T) {
 		}
 	}
 }
+
+func TestMemoryFor_CountsTheCheckOfAGPU(t *testing.T) {
+	for name, c := range map[string]struct {
+		gpu, offered int
+		orCPU        bool
+		precision    string
+		want         bool
+	}{
+		"required GPU":      {gpu: 50, want: true},
+		"auto with a GPU":   {gpu: 100, orCPU: true, offered: 100, want: true},
+		"auto without GPUs": {gpu: 100, orCPU: true},
+		"CPU only":          {offered: 100},
+		"bf16":              {gpu: 100, offered: 100, precision: "bf16"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLog(t)
+			l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+			l.nodeWithGPU("a", wire.GPU{}, c.offered)
+			l.submit("j", batch("extract"))
+			token := l.place(false, on("j/extract/0", "a"))
+			l.must(wire.CmdTaskResult, wire.TaskResult{Task: "j/extract/0", Token: token, Dataset: &wire.Dataset{ID: "d", Events: 1e6}})
+
+			train := wire.Stage{Job: "j", Kind: stagekind.Train, Inputs: map[string]string{"dataset": "d"}}
+			train.Settings = json.RawMessage(`{"train":{"precision":"` + c.precision + `"}}`)
+			onCPU := l.s.Read().MemoryFor(&train)
+			train.GPU = c.gpu
+			train.OrCPU = c.orCPU
+			got := l.s.Read().MemoryFor(&train) > onCPU
+			if got != c.want {
+				t.Errorf("counts the check = %v, want %v", got, c.want)
+			}
+		})
+	}
+}
