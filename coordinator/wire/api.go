@@ -185,8 +185,8 @@ type JobView struct {
 	Waited int64 `json:"waited_ms"`
 	// LengthNote is a human-readable explanation of Epochs if training chooses its own length. Epochs can then grow.
 	LengthNote string `json:"length_note,omitempty"`
-	// IdleNote is a human-readable sentence that names train.workers or tune.lag, if that key keeps workers idle during a large job
-	// or a hyperparameter search. It is absent in lists of jobs.
+	// IdleNote is a human-readable text that names train.workers, tune.lag or train.gpu, if that key keeps workers or GPUs idle during
+	// a large job or a hyperparameter search. It is absent in lists of jobs.
 	IdleNote string `json:"idle_note,omitempty"`
 
 	Epoch    int                        `json:"epoch,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -33,10 +34,7 @@ func (u workerUse) note() string {
 	if u.idle == 0 {
 		return ""
 	}
-	idle := fmt.Sprintf("%d workers are idle", u.idle)
-	if u.idle == 1 {
-		idle = "1 worker is idle"
-	}
+	idle := describeIdle(u.idle, "worker")
 	switch {
 	case u.hasFurtherTrials && !u.hasWaitingTrial:
 		return fmt.Sprintf("%s because tune.lag is %d; raise it to run more trials at once", idle, u.lag)
@@ -44,6 +42,14 @@ func (u workerUse) note() string {
 		return fmt.Sprintf("%s because train.workers is %d; raise it to run stage %s on more workers", idle, u.maxWorkers, u.stage.Name)
 	}
 	return ""
+}
+
+// describeIdle returns a clause such as "2 workers are idle".
+func describeIdle(count int, noun string) string {
+	if count == 1 {
+		return "1 " + noun + " is idle"
+	}
+	return fmt.Sprintf("%d %ss are idle", count, noun)
 }
 
 // isLimitedByMaxWorkers reports whether a higher train.workers would give the stage more workers.
@@ -63,6 +69,44 @@ func idleNote(v *state.View, j *wire.Job) string {
 	if j.Status.Final() || j.Role == wire.Benchmark || !trains || train.Kind != stagekind.Train {
 		return ""
 	}
+	notes := []string{idleWorkerNote(v, j, train), idleGPUNote(v, train)}
+	return strings.Join(slices.DeleteFunc(notes, func(note string) bool { return note == "" }), ". ")
+}
+
+// idleGPUNote returns a sentence that names train.gpu, if a model trains on a large dataset while a GPU is idle. It concerns only
+// models that do not use a GPU by default.
+func idleGPUNote(v *state.View, train *wire.Stage) string {
+	if train.Status != wire.Running || train.GPU > 0 || !v.ReadsLargeDataset(train) {
+		return ""
+	}
+	var set wire.TrainSettings
+	if json.Unmarshal(train.Settings, &set) != nil || !set.Model.Describe().GPUOnRequest {
+		return ""
+	}
+	count := countIdleGPUs(v, train)
+	if count == 0 {
+		return ""
+	}
+	return describeIdle(count, "GPU") + " because train.gpu does not request a GPU; set it to 1 to train on GPUs"
+}
+
+// countIdleGPUs returns the number of GPUs that run no task, and that could run a task of the stage.
+func countIdleGPUs(v *state.View, s *wire.Stage) (count int) {
+	for _, n := range v.Nodes(nil) {
+		if !n.Usable() || !n.Runs(s) {
+			continue
+		}
+		for k, free := range state.FreeResources(n, v.TasksOf(nil, n.ID)).GPUs {
+			if free == 100 && n.GPURuns(k, s) {
+				count++
+			}
+		}
+	}
+	return count
+}
+
+// idleWorkerNote returns the note of the job's first study or running stage that has a note.
+func idleWorkerNote(v *state.View, j *wire.Job, train *wire.Stage) string {
 	idle := idleWorkers(v)
 	if len(idle) == 0 {
 		return ""

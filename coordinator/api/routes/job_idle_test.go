@@ -98,3 +98,67 @@ func TestGetJob_NamesLagUntilTheLastTrialStarts(t *testing.T) {
 		b.must(wire.CmdTaskResult, wire.TaskResult{Task: task, Token: token})
 	}
 }
+
+func TestGetJob_NamesGPUKeyIfLargeReKTJobLeavesGPUIdle(t *testing.T) {
+	const (
+		gpuNote    = "1 GPU is idle because train.gpu does not request a GPU; set it to 1 to train on GPUs"
+		workerNote = "1 worker is idle because train.workers is 1; raise it to run stage train on more workers"
+	)
+	for name, c := range map[string]struct {
+		kind                          string
+		gpu                           wire.GPU
+		requested, granted            int // percent of a GPU
+		isSmall, hasSpare, isDraining bool
+		want                          string
+	}{
+		"idle GPU":            {kind: jobfile.ReKT, want: gpuNote},
+		"idle GPU and worker": {kind: jobfile.ReKT, hasSpare: true, want: workerNote + ". " + gpuNote},
+		"small log":           {kind: jobfile.ReKT, isSmall: true},
+		"dkt":                 {kind: jobfile.DKT},
+		"requested GPU":       {kind: jobfile.ReKT, requested: 100},
+		"busy GPU":            {kind: jobfile.ReKT, granted: 25},
+		"suspended GPU":       {kind: jobfile.ReKT, gpu: wire.GPU{Fault: "it failed its check"}},
+		"old GPU":             {kind: jobfile.ReKT, gpu: wire.GPU{Capability: 6.1}},
+		"draining worker":     {kind: jobfile.ReKT, isDraining: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.ready()
+			node := wire.Node{ID: "w", Session: "s", GPUs: []wire.GPU{c.gpu}, Stages: stagekind.Versions()}
+			node.Resources = wire.Resources{Cores: 4, GPUs: wire.GPUs{100}}
+			b.must(wire.CmdRegisterNode, wire.RegisterNode{Node: node})
+			if c.hasSpare {
+				b.addWorker("spare", 4000)
+			}
+			b.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "j"}, Stages: []wire.Stage{
+				{Name: "import", Kind: stagekind.Import, Run: jobfile.Batch, Tasks: 1},
+				{
+					Name: "train", Kind: stagekind.Train, Run: jobfile.Elastic, Tasks: 1, Min: 1, After: []string{"import"},
+					Inputs: map[string]string{"dataset": "import/dataset"}, GPU: c.requested,
+					Settings: raw(t, wire.TrainSettings{Model: jobfile.ModelSpec{Kind: c.kind}}),
+				},
+			}})
+			dataset := &wire.Dataset{ID: b.put([]byte("dataset")), Events: wire.MinDividedEvents}
+			if c.isSmall {
+				dataset.Events--
+			}
+			token := b.assignTo("w", "j/import/0")
+			outputs := map[string]string{"dataset": dataset.ID}
+			b.must(wire.CmdTaskResult, wire.TaskResult{Task: "j/import/0", Token: token, Dataset: dataset, Outputs: outputs})
+			b.expectIdleNote("")
+
+			granted := wire.Resources{Cores: 1, GPUs: wire.GPUs{c.granted}}
+			b.must(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: "j/train/0", Node: "w", Session: "s", Granted: granted}}})
+			if c.isDraining {
+				b.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "w", Session: "s", Status: wire.NodeDraining})
+			}
+			j, err := b.api.JobStages(t.Context(), "j", "all")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if j.IdleNote != c.want {
+				t.Errorf("idle note = %q, want %q", j.IdleNote, c.want)
+			}
+		})
+	}
+}

@@ -175,7 +175,7 @@ class Job(TypedDict, total=False):
     epoch: int
     epochs: int
     length_note: str  # explains why epochs can grow when validation loss decides the number of epochs
-    idle_note: str  # names train.workers or tune.lag if that key keeps workers idle
+    idle_note: str  # names train.workers, tune.lag or train.gpu if it keeps hardware idle
     loss: float
     valid_auc: float
     submitted_ms: int
