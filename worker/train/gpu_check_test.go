@@ -25,17 +25,19 @@ import (
 // fakeGPU is a CPU engine that claims to be a GPU, and can compute wrongly.
 type fakeGPU struct {
 	model.Engine
-	sumMask     int64  // the bits that are wrong in the first gradient sum
-	wrongUpdate bool   // Update changes a weight
-	overflows   bool   // Gradients reports an overflow
-	onGradients func() // may be nil
+	sumMask     int64 // the bits that are wrong in the first gradient sum
+	wrongUpdate bool  // Update changes a weight
+	overflows   bool  // Gradients reports an overflow
+
+	// onGradients observes the calls of Gradients. It may be nil.
+	onGradients func(kernels.Dropout, kernels.Reduction)
 }
 
 func (*fakeGPU) Path() vector.Path { return model.PathGPU }
 
 func (g *fakeGPU) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
 	if g.onGradients != nil {
-		g.onGradients()
+		g.onGradients(d, r)
 	}
 	if g.overflows {
 		return &kernels.NonFiniteError{Tensor: "logit"}
@@ -172,7 +174,7 @@ func TestCheckGPU_RunsOncePerTask(t *testing.T) {
 	t.Parallel()
 	j := openTestJob(t, traintest.Settings(), nil)
 	computed := 0
-	useFakeGPU(j, fakeGPU{onGradients: func() { computed++ }})
+	useFakeGPU(j, fakeGPU{onGradients: func(kernels.Dropout, kernels.Reduction) { computed++ }})
 	for range 2 {
 		if err := j.checkGPU(dkt.NewState(j.config), dkt.Member{Size: 1}); err != nil {
 			t.Fatal(err)
@@ -180,6 +182,28 @@ func TestCheckGPU_RunsOncePerTask(t *testing.T) {
 	}
 	if computed != 1 {
 		t.Errorf("computed %d steps, want 1", computed)
+	}
+}
+
+func TestCheckGPU_UsesDropoutAndReadsSumsOfLoneMember(t *testing.T) {
+	t.Parallel()
+	j := openTestJob(t, traintest.Settings(), nil)
+	var dropout kernels.Dropout
+	var members int
+	useFakeGPU(j, fakeGPU{onGradients: func(d kernels.Dropout, r kernels.Reduction) {
+		dropout = d
+		_, members = r.Seat()
+	}})
+	st := dkt.NewState(j.config)
+	st.Epoch = 2
+	if err := j.checkGPU(st, dkt.Member{Size: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if want := (kernels.Dropout{Seed: 42, Epoch: 2, Rate: 0.1}); dropout != want {
+		t.Errorf("dropout = %+v, want %+v", dropout, want)
+	}
+	if members != 2 {
+		t.Errorf("members = %d, want 2, so that the sums leave the GPU", members)
 	}
 }
 
