@@ -404,4 +404,6 @@ const (
 	ScaledLength = 27
 	// BalancedEvaluations divides the longest parts of an evaluation: the file of predictions, and the fitting of the starter model.
 	BalancedEvaluations = 27
+	// CheckedGPUs reserves memory for the step that a training task computes on the CPU to check its GPU.
+	CheckedGPUs = 27
 )
