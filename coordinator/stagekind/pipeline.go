@@ -94,7 +94,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.MasteryEvidence,
-			featurelevel.UnmetTargets, featurelevel.LastingMemory,
+			featurelevel.UnmetTargets, featurelevel.LastingMemory, featurelevel.ScaledLength,
 		},
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
@@ -104,7 +104,7 @@ var (
 	_ = defineKind(Test, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.ReliablePredictions,
-			featurelevel.StudentGroups, featurelevel.CheckedSplits, featurelevel.DividedStages,
+			featurelevel.StudentGroups, featurelevel.CheckedSplits, featurelevel.DividedStages, featurelevel.BalancedEvaluations,
 		},
 		Reusable: true, AllCores: true,
 		Inputs: contents{

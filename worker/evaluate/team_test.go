@@ -77,10 +77,12 @@ func TestEvaluate_GivesTheSameResultOnAnyNumberOfWorkers(t *testing.T) {
 func TestIsBalanced_KeepsThePlansOfEarlierVersions(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[int]bool{featurelevel.BalancedEvaluations - 1: false, featurelevel.BalancedEvaluations: true} {
-		c := &comparison{team: &team.Team{}}
-		c.a.Stage = wire.Stage{Kind: stagekind.Evaluate, Code: stagekind.VersionAt(stagekind.Evaluate, level)}
-		if got := c.isBalanced(); got != want {
-			t.Errorf("level %d: isBalanced() = %t, want %t", level, got, want)
+		for _, kind := range []stagekind.Kind{stagekind.Evaluate, stagekind.Test} {
+			c := &comparison{team: &team.Team{}}
+			c.a.Stage = wire.Stage{Kind: kind, Code: stagekind.VersionAt(kind, level)}
+			if got := c.isBalanced(); got != want {
+				t.Errorf("%s at level %d: isBalanced() = %t, want %t", kind, level, got, want)
+			}
 		}
 	}
 }

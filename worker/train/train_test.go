@@ -293,7 +293,7 @@ func TestTrain_RejectsCheckpointOfAnotherModel(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	r := newRound(t, 1, traintest.NewStudents(80))
-	c, err := configFrom(s, &Corpus{Skills: make([]string, r.students.Skills)})
+	c, err := configFrom(s, emptyCorpus(r.students.Skills))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -306,12 +306,17 @@ func TestTrain_RejectsCheckpointOfAnotherModel(t *testing.T) {
 	}
 }
 
+// emptyCorpus returns a corpus with the given number of skills and no sequences.
+func emptyCorpus(skills int) *Corpus {
+	return &Corpus{Skills: make([]string, skills), Parts: [3]*sequence.Set{{}, {}, {}}}
+}
+
 func TestConfigFrom_ConvertsJobSettings(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	s.Train.Optimizer, s.Train.WeightDecay, s.Train.Accumulate = "adamw", 0.1, 0
 	s.Train.Schedule, s.Train.MinLR, s.Train.CycleMult = "cosine", 0.001, 2
-	data := &Corpus{Skills: make([]string, 9), Parts: [3]*sequence.Set{{}, {}, {}}}
+	data := emptyCorpus(9)
 	c, err := configFrom(s, data)
 	if err != nil || c.Decay != 0.1 || c.Accumulate != 1 || !c.Rate.Cosine || c.Rate.Cycle != 3 || c.Rate.Mult != 2 || c.Rate.Min != 0.001 || c.Shape.Skills != 9 {
 		t.Errorf("%+v, %v", c, err)

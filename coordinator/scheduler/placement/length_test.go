@@ -91,6 +91,17 @@ func TestSubmit_UsesScaledLengthOnlyForNewJobs(t *testing.T) {
 	}
 }
 
+// A worker of an earlier release would take an unknown value of train.length for a fixed length, and train other weights.
+func TestSubmit_KeepsScaledLengthFromEarlierWorkers(t *testing.T) {
+	const level = featurelevel.ScaledLength
+	stages := submitAsCLI(t, rektFile, level).Stages
+	train := slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Kind == stagekind.Train })
+	earlier := wire.Node{Stages: map[stagekind.Kind][]int{stagekind.Train: {stagekind.VersionAt(stagekind.Train, level-1)}}}
+	if earlier.Runs(&stages[train]) {
+		t.Error("a worker of the previous level may run the train stage")
+	}
+}
+
 func TestSubmit_KeepsDefaultOfSixEpochsForOlderJobs(t *testing.T) {
 	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
 	if err != nil {
