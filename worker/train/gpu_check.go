@@ -1,6 +1,7 @@
 package train
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -16,14 +17,14 @@ import (
 
 // checkGPU compares the first step of a task's GPU with the CPU. It does nothing if the GPU has already passed, or if the CPU
 // does not compute the same bits. It neither changes st nor communicates with other members.
-func (j *Job) checkGPU(st *dkt.State, member dkt.Member) error {
+func (j *Job) checkGPU(ctx context.Context, st *dkt.State, member dkt.Member) error {
 	isComparable := j.engine.Path() == model.PathGPU && j.arithmetic.reference != nil && !vector.FloatSums
 	if !isComparable || j.hasCheckedGPU {
 		return nil
 	}
 	began := time.Now()
 	step := newCheckedStep(j.config, j.data.Parts[sequence.Train], st, member)
-	if err := step.compare(j.engine, j.arithmetic); err != nil {
+	if err := step.compare(ctx, j.engine, j.arithmetic); err != nil {
 		return err
 	}
 	j.hasCheckedGPU = true
@@ -57,12 +58,12 @@ func newCheckedStep(c dkt.Config, train *sequence.Set, st *dkt.State, member dkt
 
 // compare computes the step on a GPU and with the task's CPU kernels. If the results differ, the reference engine decides. The
 // result is a *task.WrongGPUError only if both CPU engines agree, because a faulty CPU proves nothing about the GPU.
-func (s *checkedStep) compare(gpu dkt.Network, a arithmetic) error {
+func (s *checkedStep) compare(ctx context.Context, gpu dkt.Network, a arithmetic) error {
 	onGPU, err := s.digest(gpu)
 	if err != nil {
 		return fmt.Errorf("check the first step on the GPU: %w", err)
 	}
-	onCPU, err := s.openAndDigest(a.cpu)
+	onCPU, err := s.openAndDigest(ctx, a.cpu)
 	if err != nil {
 		return fmt.Errorf("check the first step on the CPU: %w", err)
 	}
@@ -70,7 +71,7 @@ func (s *checkedStep) compare(gpu dkt.Network, a arithmetic) error {
 		return nil
 	}
 
-	reference, err := s.openAndDigest(a.reference)
+	reference, err := s.openAndDigest(ctx, a.reference)
 	if err != nil {
 		return fmt.Errorf("the GPU's first step differs from the CPU's, and the portable kernels failed: %w", err)
 	}
@@ -81,7 +82,10 @@ func (s *checkedStep) compare(gpu dkt.Network, a arithmetic) error {
 }
 
 // openAndDigest is like digest for an engine that exists only during the call.
-func (s *checkedStep) openAndDigest(open func() (closingNetwork, error)) (int64, error) {
+func (s *checkedStep) openAndDigest(ctx context.Context, open func() (closingNetwork, error)) (int64, error) {
+	if err := context.Cause(ctx); err != nil { // a step cannot be interrupted, and the portable kernels are slow
+		return 0, err
+	}
 	engine, err := open()
 	if err != nil {
 		return 0, err

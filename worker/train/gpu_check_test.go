@@ -132,7 +132,7 @@ func TestCheckGPU_BlamesTheFaultyPart(t *testing.T) {
 				useFakeGPU(j, c.gpu)
 				j.arithmetic.cpu = withFault(j.arithmetic.cpu, c.cpu)
 				st := dkt.NewState(j.config)
-				err := j.checkGPU(st, dkt.Member{Size: 1})
+				err := j.checkGPU(t.Context(), st, dkt.Member{Size: 1})
 				if c.want == "" && err != nil {
 					t.Fatalf("error = %v, want none", err)
 				}
@@ -176,12 +176,23 @@ func TestCheckGPU_RunsOncePerTask(t *testing.T) {
 	computed := 0
 	useFakeGPU(j, fakeGPU{onGradients: func(kernels.Dropout, kernels.Reduction) { computed++ }})
 	for range 2 {
-		if err := j.checkGPU(dkt.NewState(j.config), dkt.Member{Size: 1}); err != nil {
+		if err := j.checkGPU(t.Context(), dkt.NewState(j.config), dkt.Member{Size: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if computed != 1 {
 		t.Errorf("computed %d steps, want 1", computed)
+	}
+}
+
+func TestCheckGPU_StopsBetweenEnginesIfCancelled(t *testing.T) {
+	t.Parallel()
+	j := openTestJob(t, traintest.Settings(), nil)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	useFakeGPU(j, fakeGPU{onGradients: func(kernels.Dropout, kernels.Reduction) { cancel() }})
+	if err := j.checkGPU(ctx, dkt.NewState(j.config), dkt.Member{Size: 1}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
 
@@ -196,7 +207,7 @@ func TestCheckGPU_UsesDropoutAndReadsSumsOfLoneMember(t *testing.T) {
 	}})
 	st := dkt.NewState(j.config)
 	st.Epoch = 2
-	if err := j.checkGPU(st, dkt.Member{Size: 1}); err != nil {
+	if err := j.checkGPU(t.Context(), st, dkt.Member{Size: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if want := (kernels.Dropout{Seed: 42, Epoch: 2, Rate: 0.1}); dropout != want {
@@ -231,7 +242,7 @@ func TestCheckGPU_AcceptsHealthyGPU(t *testing.T) {
 				st.Moment1[k] = 0.01
 				st.Moment2[k] = 0.001
 			}
-			if err := j.checkGPU(st, dkt.Member{Rank: 1, Size: 3}); err != nil {
+			if err := j.checkGPU(t.Context(), st, dkt.Member{Rank: 1, Size: 3}); err != nil {
 				t.Fatal(err)
 			}
 			if !j.hasCheckedGPU {
@@ -248,7 +259,7 @@ func TestCheckGPU_AcceptsShareWithoutPredictedAnswers(t *testing.T) {
 	for k := range step.own {
 		step.own[k].Right = slices.Repeat([]uint8{kernels.Unasked}, len(step.own[k].Right))
 	}
-	if err := step.compare(j.engine, j.arithmetic); err != nil {
+	if err := step.compare(t.Context(), j.engine, j.arithmetic); err != nil {
 		t.Errorf("error = %v, want none", err)
 	}
 }

@@ -110,7 +110,7 @@ func (m *member) takePartInRound(ctx context.Context, g *collective.Group, r wir
 	if err := m.agreeOnState(ctx, g, member, r); err != nil {
 		return err
 	}
-	if err := m.j.checkGPU(m.st, member); err != nil {
+	if err := m.j.checkGPU(ctx, m.st, member); err != nil {
 		return err
 	}
 	err := m.trainInRound(ctx, g, member, r)

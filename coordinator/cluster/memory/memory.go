@@ -53,10 +53,11 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	if d.HasIDs && level >= featurelevel.DividedStages {
 		bytes += n.Part*d.Events + garbageBytes(n, d)
 	}
+	usesTrainedModel := s.Kind == stagekind.Serve || s.Kind == stagekind.Score // d then describes the model's training stage
 	if n.Model > 0 && d.Skills > 0 {
-		bytes += modelBytes(n, d, s.Kind != stagekind.Serve && s.Kind != stagekind.Score)
+		bytes += modelBytes(n, d, !usesTrainedModel)
 	}
-	if d.ChecksGPU && level >= featurelevel.CheckedGPUs {
+	if d.ChecksGPU && !usesTrainedModel && level >= featurelevel.CheckedGPUs {
 		bytes += gpuCheckBytes(n, d)
 	}
 	if n.IsNumerous && countsParallelTasks {

@@ -212,3 +212,16 @@ func TestEstimate_CoversTheCheckOfAGPU(t *testing.T) {
 		})
 	}
 }
+
+func TestEstimate_CountsNoCheckOfAGPUForATrainedModel(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []stagekind.Kind{stagekind.Serve, stagekind.Score} {
+		stage := &wire.Stage{Kind: kind}
+		data := memory.Data{Events: 1e6, Skills: 5000, Trained: settings(t, jobfile.ModelSpec{Embed: 200, Hidden: 200, Layers: 1}, 100, 32)}
+		want := memory.Estimate(stage, featurelevel.CheckedGPUs, func() memory.Data { return data })
+		data.ChecksGPU = true
+		if got := memory.Estimate(stage, featurelevel.CheckedGPUs, func() memory.Data { return data }); got != want {
+			t.Errorf("%s: got %d MB for a model that was trained on a GPU, want %d", kind, got, want)
+		}
+	}
+}
