@@ -238,7 +238,7 @@ type TrainSpec struct {
 	// Empty means FirstAnswersExcluded in a stored job or model.
 	FirstAnswers string `yaml:"first_answers,omitempty" json:"first_answers,omitempty"`
 	// Length determines the number of epochs for `rekt` if `train.epochs` is not set. `adaptive` chooses 6, 9, 15 or 27
-	// epochs by validation log loss. `scaled` is the same, but needs as few as 2 epochs on a log with tens of millions of answers.
+	// epochs by validation log loss. `scaled` is the same, but has shorter cycles if the automatic batch is at its maximum.
 	// `auto` trains for at least 9 epochs and ignores gains below 0.003. `fixed` trains for 6 epochs. See `cohort docs rekt`.
 	// Default: `scaled`.
 	//
