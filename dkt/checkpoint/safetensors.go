@@ -188,10 +188,13 @@ func (c *contents) readData(r io.Reader, size int64) error {
 		}
 		sum.Write(p)
 		if len(c.data)+len(p)/4 > cap(c.data) {
-			c.data = slices.Grow(c.data, int(min(size/4-int64(len(c.data)), max(int64(len(c.data)), bufferSize))))
+			c.data = slices.Grow(c.data, int(min(size/4-int64(len(c.data)), max(3*int64(len(c.data)), bufferSize))))
 		}
-		for ; len(p) > 0; p = p[4:] {
-			c.data = append(c.data, math.Float32frombits(binary.LittleEndian.Uint32(p)))
+		first := len(c.data)
+		c.data = c.data[:first+len(p)/4]
+		added := c.data[first:]
+		for k := range added {
+			added[k] = math.Float32frombits(binary.LittleEndian.Uint32(p[4*k:]))
 		}
 		left -= min(left, bufferSize)
 	}

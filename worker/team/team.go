@@ -23,6 +23,7 @@ type Team struct {
 	rank, size int
 	maxSize    int           // the stage's number of tasks
 	results    [][][]byte    // by plan and part; nil if this member lacks the result
+	words      []int64       // the buffer of broadcast
 	plans      atomic.Uint32 // number of plans that the team has completed in this round
 }
 
@@ -194,17 +195,25 @@ func (t *Team) broadcast(ctx context.Context, sender int, data []byte) ([]byte, 
 	if err := t.sum(ctx, size); err != nil {
 		return nil, err
 	}
-	words := make([]int64, (size[0]+3)/4)
-	padded := make([]byte, 4*len(words))
-	copy(padded, data)
-	for k := range words {
-		words[k] = int64(int32(binary.LittleEndian.Uint32(padded[4*k:])))
+	count := int(size[0]+3) / 4
+	t.words = slices.Grow(t.words[:0], count)[:count]
+	clear(t.words)
+	for k := range len(data) / 4 {
+		t.words[k] = int64(int32(binary.LittleEndian.Uint32(data[4*k:])))
 	}
-	if err := t.sum(ctx, words); err != nil {
+	for k := len(data) / 4 * 4; k < len(data); k++ { // the last word may be incomplete
+		t.words[k/4] |= int64(data[k]) << (8 * (k % 4))
+	}
+	if err := t.sum(ctx, t.words); err != nil {
+		t.words = nil // the failed group may still write to it
 		return nil, err
 	}
-	for k, word := range words {
-		binary.LittleEndian.PutUint32(padded[4*k:], uint32(word))
+	if sender == t.rank {
+		return data, nil
 	}
-	return padded[:size[0]], nil
+	received := make([]byte, 4*count)
+	for k, word := range t.words {
+		binary.LittleEndian.PutUint32(received[4*k:], uint32(word))
+	}
+	return received[:size[0]], nil
 }
