@@ -3,7 +3,9 @@ package worker
 import (
 	"context"
 	"runtime/debug"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cohort/dataplane/lake"
@@ -36,6 +38,8 @@ type sharedSet struct {
 	turn      chan struct{} // a semaphore that guards the fields below
 	manifest  *lake.ShardSet
 	histories *packed.Histories
+
+	derived atomic.Value // see task.Env.Derived
 }
 
 func (s *sharedShards) acquire(id string) *sharedSet {
@@ -60,8 +64,9 @@ func (s *sharedShards) release(set *sharedSet) {
 	defer s.mu.Unlock()
 	set.users--
 	if set.users == 0 {
+		expired := set.id // the timer must not keep the set's memory alive
 		set.expiry = time.AfterFunc(idleSetTime, func() {
-			s.dropIdleIf(func(id string) bool { return id == set.id })
+			s.dropIdleIf(func(id string) bool { return id == expired })
 		})
 	}
 }
@@ -77,7 +82,6 @@ func (s *sharedShards) dropIdleIf(isUnwanted func(id string) bool) {
 	for id, set := range s.bySet {
 		if set.users == 0 && isUnwanted(id) {
 			rows += set.histories.TotalRows()
-			set.histories = nil
 			set.expiry.Stop()
 			delete(s.bySet, id)
 		}
@@ -118,6 +122,14 @@ func (t *taskShards) Histories(ctx context.Context, id string) (*lake.ShardSet, 
 	t.used = append(t.used, set)
 	t.mu.Unlock()
 	return set.get(ctx, t.load)
+}
+
+// derived implements task.Env.Derived.
+func (t *taskShards) derived(id string) *atomic.Value {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	k := slices.IndexFunc(t.used, func(set *sharedSet) bool { return set.id == id })
+	return &t.used[k].derived
 }
 
 // close releases the sets that the task has used.

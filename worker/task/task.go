@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -76,8 +77,11 @@ type Env struct {
 	GPU func(cuda.Options) (cuda.Device, error)
 
 	// Access to data.
-	Blobs    lake.Blobs
-	Shards   Shards
+	Blobs  lake.Blobs
+	Shards Shards
+	// Derived returns the place for one value that tasks derive from a shard set, after Shards.Histories has loaded the set. The worker
+	// keeps the value as long as the set. Derived may be nil.
+	Derived  func(set string) *atomic.Value
 	Stream   func(context.Context) *stream.Conn // returns the stream connection, or nil; without a connection, shards are not published
 	Attempts source.Sealer                      // the cluster's attempt log; nil if this worker cannot read it
 	// Forgotten returns the erased students, who must be excluded. If Forgotten is nil, there are none.

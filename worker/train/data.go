@@ -56,26 +56,35 @@ type Corpus struct {
 func LoadCorpus(
 	ctx context.Context, env task.Env, in map[string]string, split wire.Split, window int, m jobfile.ModelSpec,
 ) (*Corpus, error) {
-	kind, err := kindOf(m.Kind)
-	if err != nil {
-		return nil, err
-	}
 	env.Progress(wire.Progress{Message: "loading shards"})
 	set, histories, err := env.Shards.Histories(ctx, in["shards"])
 	if err != nil {
 		return nil, fmt.Errorf("load shards: %w", err)
 	}
-	parts, err := splitStudents(ctx, env.Blobs, histories, in["folds"], split)
+	key := corpusKey{folds: in["folds"], split: split, window: window, kind: m.Kind, readsItems: m.ReadsItems()}
+	return reuseCorpus(env, in["shards"], key, func() (*Corpus, error) { return buildCorpus(ctx, env, in["shards"], set, histories, key) })
+}
+
+// buildCorpus implements LoadCorpus for the loaded shard set with the given ID.
+func buildCorpus(
+	ctx context.Context, env task.Env, id string, set *lake.ShardSet, histories *packed.Histories, key corpusKey,
+) (*Corpus, error) {
+	kind, err := kindOf(key.kind)
+	if err != nil {
+		return nil, err
+	}
+	split := key.split
+	parts, err := splitStudents(ctx, env.Blobs, histories, key.folds, split)
 	if err != nil {
 		return nil, err
 	}
 	if split.ByTime() != (set.Cut != nil) {
-		return nil, inputf("split: the shards %s do not match the job's split: one is by time, and the other is by student", in["shards"])
+		return nil, inputf("split: the shards %s do not match the job's split: one is by time, and the other is by student", id)
 	}
 
 	c := &Corpus{
 		Set:       set,
-		Window:    window,
+		Window:    key.window,
 		Skills:    set.Skills,
 		Inputs:    set.Inputs,
 		Tested:    parts[sequence.Test],
@@ -85,7 +94,7 @@ func LoadCorpus(
 		sampled:   fillSample(parts[sequence.Valid], parts[sequence.Train]),
 		recent:    findTrainingWindow(parts[sequence.Train], len(set.Skills), split.TrainWindow),
 	}
-	if m.ReadsItems() {
+	if key.readsItems {
 		c.ItemNames, err = set.ReadItems(ctx, env.Blobs)
 		if err != nil {
 			return nil, fmt.Errorf("load shards: %w", err)
@@ -94,7 +103,7 @@ func LoadCorpus(
 	}
 	// A cross-validation fold holds out students, even if the job splits by time.
 	if split.ByTime() && split.Folds == 0 {
-		c.timed = &timeSplit{past: c, trained: parts[sequence.Train], newSkills: CanReplay(m.Kind)}
+		c.timed = &timeSplit{past: c, trained: parts[sequence.Train], newSkills: CanReplay(key.kind)}
 	}
 
 	threads := env.Threads(cores.All)
@@ -110,7 +119,7 @@ func LoadCorpus(
 		}
 		mayBeEmpty := part == sequence.Test && c.ByTime()
 		if c.Parts[part].Len() == 0 && !mayBeEmpty {
-			description := describePart(part, in["folds"] != "", split)
+			description := describePart(part, key.folds != "", split)
 			return nil, emptyPartError(part, parts[part], histories.Len(), description)
 		}
 	}
