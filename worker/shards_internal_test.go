@@ -47,6 +47,10 @@ func TestTaskShards_ShareOneCopy(t *testing.T) {
 	if third := read(tasks[3]); first != second || second != third || loads != 2 {
 		t.Errorf("got %d loads, want one failed load and one shared copy", loads)
 	}
+	tasks[2].derived("set").Store("corpus")
+	if got := tasks[3].derived("set").Load(); got != "corpus" {
+		t.Errorf("derived value = %v, want the value that another task has stored", got)
+	}
 	shared.dropIdle("")
 	tasks[2].close()
 	if again := read(tasks[3]); again != first {
