@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"path/filepath"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/text/unicode/norm"
 
+	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 )
 
@@ -77,10 +79,28 @@ func (p *program) dataImport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := p.followToEnd(c.Context, api, id); err != nil || p.format == "json" {
+	if err := p.followToEnd(c.Context, api, id); err != nil {
 		return err
 	}
+	p.warnOfEarlierName(c.Context, api, id)
+	if p.format == "json" {
+		return nil
+	}
 	return p.printDataSection(data)
+}
+
+// warnOfEarlierName says if an import has produced a dataset that already existed under another name.
+func (p *program) warnOfEarlierName(ctx context.Context, api *client.Client, job string) {
+	j, err := api.JobStages(ctx, job, "1")
+	if err != nil || len(j.Stages) == 0 {
+		p.warnIfUnreadable("the dataset's name", err)
+		return
+	}
+	d, err := api.Dataset(ctx, j.Stages[0].Outputs["dataset"])
+	p.warnIfUnreadable("the dataset's name", err)
+	if err == nil && d.Name != j.Name {
+		p.inform("warning: the same data already exists as dataset %s, which keeps its name", d.Name)
+	}
 }
 
 // printDataSection prints a job file's data section for the imported log, and the recommended model.

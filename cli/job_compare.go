@@ -16,9 +16,10 @@ func (p *program) jobCompareCommand() *cli.Command {
 	c := p.commandWithFormats("compare", "JOB...", "compare the settings and metrics of jobs", clientFlags(), p.jobCompare, "table", "json", "csv")
 	c.Description = jobHelp + `
 
-Only settings that differ are shown. Jobs are sorted by validation AUC, best first; unfinished
-jobs come last. Validation metrics are from the best epoch, whose weights become the model. Test
-metrics are measured on held-out answers. JSON output includes every epoch.
+Only settings that differ are shown. Jobs are sorted by validation AUC, best first. Unfinished
+jobs follow, and then jobs that skipped their training, which have no metrics. Validation metrics
+are from the best epoch, whose weights become the model. Test metrics are measured on held-out
+answers. JSON output includes every epoch.
 
 The table starts with the results. It then shows the settings that any job changed or searched,
 with the value that each job used. It omits derived settings and settings that had no effect.
@@ -103,6 +104,9 @@ func (p *program) printComparison(c comparison) error {
 		return err
 	}
 	for k, r := range c.Runs {
+		if r.ResultNote != "" {
+			p.printf("%s: %s\n", r.ID, oneLine(r.ResultNote))
+		}
 		if r.Marks.Note != "" {
 			p.printf("%s: %s\n", r.ID, oneLine(r.Marks.Note))
 		}

@@ -38,7 +38,7 @@ func (p *program) jobHistory(c *cli.Context) error {
 			ran, reused := startedAndReusedStages(j)
 			return []string{
 				j.ID, scheduledAt(j), string(j.Status), runDuration(j, now), valueOrDash(strings.Join(ran, ",")), valueOrDash(strings.Join(reused, ",")),
-				bestAUC(j), valueOrDash(oneLine(describeRun(j.Reason, whyNotPromoted(j), ""))),
+				bestAUC(j), describeRun(j.Reason, j.ResultNote),
 			}
 		})
 }
@@ -95,8 +95,8 @@ func runDuration(j wire.JobView, now time.Time) string {
 
 // bestAUC formats the job's test AUC or, before the test, its validation AUC so far.
 func bestAUC(j wire.JobView) string {
-	if r, err := resultOf(j); err == nil && r.Test != nil {
-		return fmt.Sprintf("%.4f", r.Test.AUC)
+	if j.TestAUC != 0 {
+		return fourDigits(j.TestAUC)
 	}
 	return aucOf(j)
 }

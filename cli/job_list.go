@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -21,7 +19,7 @@ func (p *program) jobListCommand() *cli.Command {
 		&cli.StringFlag{Name: "name", Usage: "list only jobs with this `NAME`"},
 		&cli.StringFlag{Name: "since", Usage: "list only jobs submitted within the last `DURATION`, such as 24h"},
 		&cli.UintFlag{Name: "limit", Value: 200, Usage: "list at most `N` jobs"},
-		&cli.BoolFlag{Name: "all", Usage: "include the jobs that run model replicas in the table; --name, --quiet and JSON output always include them"},
+		&cli.BoolFlag{Name: "all", Usage: "include the jobs of model replicas and benchmarks; --name, --quiet and JSON output always do"},
 	)
 	return p.command("list", "", "list jobs, newest first", flags, func(c *cli.Context) error {
 		q := client.JobQuery{Name: c.String("name"), Status: wire.Status(c.String("status")), Limit: int(c.Uint("limit"))}
@@ -36,6 +34,7 @@ func (p *program) jobListCommand() *cli.Command {
 		}
 		isTable := p.format != "json" && !p.quiet
 		q.OmitReplicas = isTable && q.Name == "" && !c.Bool("all")
+		q.OmitBenchmarks = q.OmitReplicas
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -49,30 +48,15 @@ func (p *program) jobListCommand() *cli.Command {
 			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
 				return []string{
 					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), timeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
-					valueOrDash(oneLine(describeRun(j.Reason, whyNotPromoted(j), j.SkipReason()))),
+					describeRun(j.Reason, j.ResultNote),
 				}
 			})
 	})
 }
 
-// describeRun returns the reason for a job's status, or else why the job did not promote its version or skipped its training.
-func describeRun(reason, notPromoted, skipped string) string {
-	var notes []string
-	if notPromoted != "" {
-		notes = append(notes, "not promoted: "+notPromoted)
-	}
-	if skipped != "" {
-		notes = append(notes, "training skipped: "+skipped)
-	}
-	return cmp.Or(reason, strings.Join(notes, "; "))
-}
-
-// whyNotPromoted returns the reason why a job's promotion was refused or postponed, or "".
-func whyNotPromoted(j wire.JobView) (why string) {
-	if string(j.Result["promoted"]) == "false" {
-		_ = json.Unmarshal(j.Result["why"], &why) // a custom stage's result may have other keys
-	}
-	return why
+// describeRun returns a table cell with the reason for a job's status, or else with the note on its result.
+func describeRun(reason, resultNote string) string {
+	return valueOrDash(oneLine(cmp.Or(reason, resultNote)))
 }
 
 func epochOf(j wire.JobView) string {

@@ -35,7 +35,6 @@ func (p *program) printDataset(j wire.JobView) error {
 	if err := json.Unmarshal(raw, &d); err != nil {
 		return fmt.Errorf("cannot decode the \"dataset\" field in the result of job %s: %w", j.ID, err)
 	}
-	d.LeftOut = append(d.LeftOut, findQuarantined(j)...)
 	if j.Kind == "import" {
 		p.printImported(d)
 	} else if len(d.LeftOut)+len(d.Warnings)+d.Corrected > 0 {
@@ -46,19 +45,6 @@ func (p *program) printDataset(j wire.JobView) error {
 	}
 	p.printLeftOut(d.LeftOut, d.Warnings)
 	return nil
-}
-
-// findQuarantined returns the number of events that a job's validation has left out, if there are any.
-func findQuarantined(j wire.JobView) []wire.LeftOut {
-	var result struct {
-		Quarantined int64 `json:"quarantined"`
-	}
-	_ = json.Unmarshal(j.Result["validation"], &result) // not every job has a validation
-	if result.Quarantined == 0 {
-		return nil
-	}
-	reason := fmt.Sprintf(`quarantined; see "cohort job report %s"`, j.ID)
-	return []wire.LeftOut{{Count: result.Quarantined, What: "event", Reason: reason}}
 }
 
 func (p *program) printImported(d datasetResult) {

@@ -87,7 +87,7 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 	if r.Test == nil { // otherwise the test result includes the warnings
 		p.printLeftOut(nil, r.Warnings)
 	}
-	if err := p.printSearch(ctx, api, j); err != nil {
+	if err := p.printSearch(j); err != nil {
 		return err
 	}
 	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "" && !isIncoming(ctx, api, r.modelOutcome))

@@ -18,8 +18,8 @@ func (p *program) printGates(e *wire.Evaluation) error {
 	rows := [][]string{{"GATE", "PASSES", "WHY"}}
 	for _, g := range e.WithGateSummaries().Gates {
 		row := []string{g.Name, yesOrNo(g.Pass), oneLine(g.Text)}
-		if g.Name == "first_answers" && !g.Pass { // no key of a job file has this gate's name
-			row[2] += "; train on more students, or disable this gate and the auc gate with gates.auc: 0"
+		if g.Advice != "" {
+			row[2] += "; " + g.Advice
 		}
 		if g.Skipped {
 			row = []string{g.Name, "-", strings.TrimPrefix(g.Summary, g.Name+" ")}

@@ -64,7 +64,7 @@ func (p *program) printScheduledRuns(s wire.ScheduleView) error {
 		note := f.Reason
 		if f.State == wire.FiringStarted {
 			status = string(f.Status)
-			note = describeRun(f.Problem, f.Postponed, f.Skipped)
+			note = cmp.Or(f.Problem, f.ResultNote)
 		}
 		if f.Warning != "" {
 			note = "warning: " + f.Warning

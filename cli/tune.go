@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
 
@@ -88,7 +86,7 @@ func (p *program) study(c *cli.Context) (wire.StudyView, error) {
 }
 
 // printSearch prints the results of a job's hyperparameter search and cross-validation.
-func (p *program) printSearch(ctx context.Context, api *client.Client, j wire.JobView) error {
+func (p *program) printSearch(j wire.JobView) error {
 	var tuned wire.Tuned
 	var folds wire.Crossed
 	for key, into := range map[string]any{"tune": &tuned, "cross": &folds} {
@@ -99,11 +97,6 @@ func (p *program) printSearch(ctx context.Context, api *client.Client, j wire.Jo
 		}
 	}
 	if tuned.Best != nil {
-		study, err := api.Study(ctx, j.ID) // the job's result lacks the values that the trial derived from the data
-		p.warnIfUnreadable("the best trial's settings", err)
-		if study.Best != nil {
-			tuned.Best = study.Best.Params
-		}
 		p.printf("study    trial %d is the best, validation AUC %.4f: %s\n", tuned.Number, tuned.Value, formatSettings(tuned.Best))
 	}
 	if len(folds.AUC) > 0 {

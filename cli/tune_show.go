@@ -78,6 +78,10 @@ func trialRow(t wire.TrialView) []string {
 	mark := ""
 	value := "-"
 	took := "-"
+	status := string(t.Status)
+	if t.Pruned {
+		status = "pruned"
+	}
 	if t.Best {
 		mark = "*"
 	}
@@ -88,6 +92,7 @@ func trialRow(t wire.TrialView) []string {
 		took = formatDuration(time.Duration(t.Ended-t.Started) * time.Millisecond)
 	}
 	return []string{
-		mark, fmt.Sprint(t.Number), string(t.Status), fmt.Sprint(t.Rung), fmt.Sprint(t.Epochs), value, took, valueOrDash(formatSettings(t.Params)), valueOrDash(oneLine(t.Reason)),
+		mark, fmt.Sprint(t.Number), status, fmt.Sprint(t.Rung), fmt.Sprint(t.Epochs), value, took,
+		valueOrDash(formatSettings(t.Params)), valueOrDash(oneLine(t.Reason)),
 	}
 }

@@ -70,7 +70,8 @@ type JobQuery struct {
 	Limit  int           // 0 means the coordinator's default
 	Stages int           // maximum number of stages listed per job
 
-	OmitReplicas bool // omit the jobs that run the replicas of deployed models
+	OmitReplicas   bool // omit the jobs that run the replicas of deployed models
+	OmitBenchmarks bool // omit the jobs of benchmarks
 }
 
 // ListJobs lists jobs, newest first.
@@ -83,6 +84,9 @@ func (c *Client) ListJobs(ctx context.Context, q JobQuery) (r []wire.JobView, er
 	}
 	if q.OmitReplicas {
 		all.Set("omit_replicas", "true")
+	}
+	if q.OmitBenchmarks {
+		all.Set("omit_benchmarks", "true")
 	}
 	if q.Since > 0 {
 		all.Set("since", q.Since.String())

@@ -188,6 +188,13 @@ type JobView struct {
 	// IdleNote is a human-readable text that names train.workers, tune.lag or train.gpu, if that key keeps workers or GPUs idle during
 	// a large job or a hyperparameter search. It is absent in lists of jobs.
 	IdleNote string `json:"idle_note,omitempty"`
+	// ResultNote says why a job has trained no model, or has left its version out of production without failing.
+	ResultNote string `json:"result_note,omitempty"`
+	// TestAUC is the test AUC of the model that the job has trained. It is absent if the job has skipped its training, although
+	// Result then describes the model that the job has kept.
+	TestAUC float64 `json:"test_auc,omitempty"`
+	// Retryable is true if the job has failed or was stopped, and a retry may succeed.
+	Retryable bool `json:"retryable,omitempty"`
 
 	Epoch    int                        `json:"epoch,omitempty"`
 	Epochs   int                        `json:"epochs,omitempty"`

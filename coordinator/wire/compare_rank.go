@@ -25,8 +25,12 @@ func (c *Comparison) Rank() {
 	}
 }
 
-// finishedRank returns 1 if the run is done or has a tested model, even one that failed a gate. Otherwise it returns 0.
+// finishedRank returns 1 if the run is done or has a tested model, even one that failed a gate. It returns 0 for an unfinished
+// run, and -1 for a run that has skipped its training.
 func (r *ComparedRun) finishedRank() int {
+	if r.Skipped != "" {
+		return -1
+	}
 	if r.Status == Done || r.Test != nil {
 		return 1
 	}

@@ -8,6 +8,18 @@ import (
 	"cohort/coordinator/wire"
 )
 
+func TestRank_PutsSkippedRunsLast(t *testing.T) {
+	t.Parallel()
+	c := wire.Comparison{Runs: []wire.ComparedRun{
+		{ID: "skipped", Status: wire.Done, Skipped: "no new answers"},
+		{ID: "waiting", Status: wire.Pending},
+	}}
+	c.Rank()
+	if got := c.Runs[1].ID; got != "skipped" {
+		t.Errorf("last run = %s, want the skipped run", got)
+	}
+}
+
 func TestRank_OrdersByValidationAUCWithUnfinishedRunsLast(t *testing.T) {
 	t.Parallel()
 	run := func(id string, status wire.Status, valid, test float64) wire.ComparedRun {

@@ -8,7 +8,7 @@ import (
 
 // Summaries are derived from an evaluation's numbers when it is read, so they do not depend on the release that stored it.
 
-// WithGateSummaries returns a copy of the evaluation in which the gates have their Summary and Skipped fields.
+// WithGateSummaries returns a copy of the evaluation in which the gates have their Summary, Skipped and Advice fields.
 func (e *Evaluation) WithGateSummaries() *Evaluation {
 	described := *e
 	described.Gates = slices.Clone(e.Gates)
@@ -19,6 +19,9 @@ func (e *Evaluation) WithGateSummaries() *Evaluation {
 			g.Skipped = g.Pass
 		} else if !g.Pass {
 			g.Summary = g.Name + " " + e.describeFailure(*g)
+		}
+		if g.Name == "first_answers" && !g.Pass { // no key of a job file has this gate's name
+			g.Advice = "train on more students, or disable this gate and the auc gate with gates.auc: 0"
 		}
 	}
 	return &described

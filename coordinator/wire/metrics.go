@@ -85,7 +85,7 @@ type Comparison struct {
 	Effective []ComparedSetting `json:"effective_settings,omitzero"`
 }
 
-// ComparedRun is a job with the metrics of its model.
+// ComparedRun is a job with the metrics of the model that it has trained. A job that has skipped its training has no metrics.
 type ComparedRun struct {
 	ID        string         `json:"id"`
 	Name      string         `json:"name"`
@@ -99,6 +99,9 @@ type ComparedRun struct {
 	Last      *EpochMetrics  `json:"last,omitempty"`   // the newest epoch
 	Test      *Measures      `json:"test,omitempty"`   // metrics on held-out students
 	Epochs    []EpochMetrics `json:"epochs,omitempty"` // metrics of each epoch, in order
+
+	Skipped    string `json:"skipped,omitempty"`     // why the job has trained no model
+	ResultNote string `json:"result_note,omitempty"` // see JobView
 }
 
 // ComparedSetting is a setting of the compared jobs.

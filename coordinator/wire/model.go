@@ -286,10 +286,12 @@ type GateResult struct {
 	Pass  bool    `json:"pass"`
 	Text  string  `json:"text"` // the details, and advice if the gate has failed
 	// Summary is a short line with a failed gate's name, value and threshold, or with the reason why a gate did not run. This and
-	// the next field are computed for responses, and are not stored.
+	// the next fields are computed for responses, and are not stored.
 	Summary string `json:"summary,omitempty"`
 	// Skipped is true if the gate passes only because it did not run.
 	Skipped bool `json:"skipped,omitempty"`
+	// Advice says what to do about a failed gate, if Text does not.
+	Advice string `json:"advice,omitempty"`
 }
 
 // EvaluateSettings are the settings of an evaluate stage, which evaluates weights on the test students.

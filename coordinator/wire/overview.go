@@ -44,4 +44,6 @@ type Attention struct {
 	Version int           `json:"version,omitempty"`
 	Reason  string        `json:"reason"`
 	Since   int64         `json:"since_ms"`
+	// Retryable is true for a failed job if a retry may succeed.
+	Retryable bool `json:"retryable,omitempty"`
 }

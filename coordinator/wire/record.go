@@ -311,7 +311,7 @@ type GPU struct {
 // Dataset is an imported event log in the lake.
 type Dataset struct {
 	ID       string `json:"id"`       // content hash of the dataset's manifest
-	Name     string `json:"name"`     // the name that the user gave it
+	Name     string `json:"name"`     // the name of the first job that created it
 	Events   int64  `json:"events"`   // number of events that were imported
 	Students int64  `json:"students"` // distinct masked students
 	Skills   int64  `json:"skills"`

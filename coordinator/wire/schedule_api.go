@@ -54,6 +54,8 @@ type FiringView struct {
 	Skipped string `json:"skipped,omitempty"`
 	// Postponed says why the job has left its version to a later run. Lists of schedules omit it.
 	Postponed string `json:"postponed,omitempty"`
+	// ResultNote is the job's JobView.ResultNote. Lists of schedules omit it.
+	ResultNote string `json:"result_note,omitempty"`
 }
 
 // BackfillView is a backfill with the current counts of its runs.

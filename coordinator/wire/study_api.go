@@ -10,7 +10,7 @@ type StudyView struct {
 	Reason    string `json:"reason"`
 	Sampler   string `json:"sampler"`
 	Trials    int    `json:"trials"` // planned number of trials
-	Ended     int    `json:"ended"`  // number of ended trials, including failed trials
+	Ended     int    `json:"ended"`  // number of ended trials, including failed and pruned trials
 	Failed    int    `json:"failed"`
 	Running   int    `json:"running"`
 	Submitted int64  `json:"submitted_ms"`
@@ -22,7 +22,8 @@ type StudyView struct {
 
 // TrialView is a trial's latest result. A trial trains in rounds, called rungs, and weak trials are pruned after each
 // rung. Params has the value that the trial used for each searched key, and no other key. A learning rate or batch size
-// that training derives from the data is "auto" until the trial has reported it.
+// that training derives from the data is "auto" until the trial has reported it. A trial is pending while it waits to
+// be compared with other trials.
 type TrialView struct {
 	Number  int                        `json:"number"`
 	Rung    int                        `json:"rung"`
@@ -31,6 +32,7 @@ type TrialView struct {
 	Epochs  int                        `json:"epochs"` // epochs completed at the furthest finished rung
 	Value   *float64                   `json:"value"`  // null if no rung has succeeded
 	Params  map[string]json.RawMessage `json:"params"`
+	Pruned  bool                       `json:"pruned,omitempty"` // the trial has ended before its last rung; its status is done
 	Best    bool                       `json:"best,omitempty"`
 	Reused  string                     `json:"reused,omitempty"` // "JOB/STAGE" whose cached result the furthest rung reused
 	Nodes   []string                   `json:"nodes,omitempty"`  // workers that run or ran the furthest rung

@@ -10,6 +10,7 @@ type rungID struct{ number, rung int }
 type bracketResult struct {
 	started []rungID       // started rungs, lowest first
 	ended   map[int]Result // each trial's result on the highest rung that it finished, by trial number
+	pruned  []int          // trials that have lost a comparison
 	closed  bool           // true once every rung has its results
 }
 
@@ -34,6 +35,11 @@ func climbRungs(members []int, results map[rungID]Result, keep, top int, hasBase
 		members = pickWinners(here, keep)
 		if keepsBaseline && !slices.Contains(members, 0) {
 			members = slices.Insert(members, 0, 0)
+		}
+		for _, r := range here {
+			if rung < top && !r.fails() && !slices.Contains(members, r.Number) {
+				l.pruned = append(l.pruned, r.Number)
+			}
 		}
 	}
 	l.closed = true

@@ -43,6 +43,18 @@ func (s Study) Best(results []Result) (number int, value float64, ok bool) {
 	return best.Number, best.Value, ok
 }
 
+// Pruned returns the sorted numbers of the trials that have lost a comparison at a rung, and therefore train no further. Later
+// results only add to them. Pruned proposes no trials, so it is much faster than [Study.Next].
+func (s Study) Pruned(results []Result) (numbers []int) {
+	w := s.Walk()
+	w.results = indexResults(results)
+	for bracket := 0; bracket*w.bracketSize < w.trials; bracket++ {
+		numbers = append(numbers, w.evaluateBracket(bracket).pruned...)
+	}
+	slices.Sort(numbers)
+	return numbers
+}
+
 // furthestResults returns each trial's result on the highest rung that it finished, sorted by trial number.
 func (s Study) furthestResults(results []Result) []Result {
 	w := s.walkResults(results)

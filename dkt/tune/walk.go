@@ -48,13 +48,7 @@ func (s Study) walkResults(results []Result) *Walk {
 // bracket.
 func (w *Walk) update(results []Result) {
 	known := w.results
-	w.results = make(map[rungID]Result, len(results))
-	for _, r := range results {
-		at := rungID{r.Number, r.Rung}
-		if old, ok := w.results[at]; !ok || compareResults(old, r) > 0 {
-			w.results[at] = r
-		}
-	}
+	w.results = indexResults(results)
 	for at, r := range known {
 		if current, ok := w.results[at]; !ok || current != r {
 			w.points = nil
@@ -76,6 +70,18 @@ func (w *Walk) update(results []Result) {
 			w.points = append(w.points, w.propose(n, w.domains, seen, w.points[len(seen):]))
 		}
 	}
+}
+
+// indexResults returns the best result of each rung.
+func indexResults(results []Result) map[rungID]Result {
+	index := make(map[rungID]Result, len(results))
+	for _, r := range results {
+		at := rungID{r.Number, r.Rung}
+		if old, ok := index[at]; !ok || compareResults(old, r) > 0 {
+			index[at] = r
+		}
+	}
+	return index
 }
 
 // observationsFor returns the observations from which trial n is proposed: the outcomes of trials up to n − Lag. It

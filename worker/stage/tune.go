@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/tune"
@@ -21,7 +21,7 @@ func runTune(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	if err != nil {
 		return r, err
 	}
-	study := placement.Study(set)
+	study := tuning.Study(set)
 	if err := study.Check(); err != nil {
 		return r, task.Inputf("tune: %v", err)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/tune"
@@ -30,7 +30,7 @@ func studySettings() wire.TuneSettings {
 // means failure.
 func (b *stageRunner) trials(s wire.TuneSettings, value func(number, rung int) float64) map[string]string {
 	b.t.Helper()
-	study, in := placement.Study(s), map[string]string{}
+	study, in := tuning.Study(s), map[string]string{}
 	var results []tune.Result
 	known := map[string]bool{}
 	for start, done := study.Next(nil); !done; start, done = study.Next(results) {

@@ -41,6 +41,7 @@ func (a *api) jobRoutes() []route.Route {
 			route.Param("stages", 0, "Number of stages to include for each job."),
 			route.Param("starred", false, "If true, return only starred jobs."),
 			route.Param("omit_replicas", false, "If true, omit the jobs that run the replicas of deployed models."),
+			route.Param("omit_benchmarks", false, "If true, omit the jobs of benchmarks."),
 			route.Param("before", 0, "Pagination: the create_index of the last job on the previous page."),
 			route.Param("result", "", "Include only this field of each job's result, such as `test`. Repeat the parameter for several fields.")),
 		route.OnLeader("POST /v1/jobs", route.Operators, route.JSON(a.submitJob), "Submit a job"),
@@ -251,6 +252,7 @@ func (a *api) listJobs(r *http.Request, v *state.View, on *state.Watch) ([]wire.
 	}
 	f.Before = uint64(before)
 	f.OmitReplicas = q.Get("omit_replicas") == "true"
+	f.OmitBenchmarks = q.Get("omit_benchmarks") == "true"
 	stages := 0
 	if f.Name != "" {
 		stages = maxStages
@@ -292,6 +294,8 @@ func (a *api) jobView(v *state.View, on *state.Watch, j *wire.Job, stages int) w
 		return ok && s.Of != ""
 	})
 	fillEndedTraining(v, &view)
+	v.DescribeSearchedValues(&view)
+	addQuarantined(&view)
 	return view
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
@@ -169,7 +170,7 @@ func studyUse(v *state.View, study *wire.Stage, idle []*wire.Node) workerUse {
 	if study.Kind != stagekind.Tune || running < 0 || json.Unmarshal(study.Settings, &set) != nil {
 		return u
 	}
-	search := placement.Study(set)
+	search := tuning.Study(set)
 	_, hasLastTrial := v.Stage(nil, study.Job, jobfile.TrialStage(study.Name, search.TrialCount()-1, 0))
 	u.idle = countWithRoom(v, idle, trials[running])
 	u.lag = search.Lag

@@ -16,10 +16,11 @@ type trainingSummary struct {
 }
 
 // fillEndedTraining takes a job's epoch and validation AUC from the replicated state, once its training has ended. The tasks'
-// last progress reports may disagree with each other, and a new leader does not have them.
+// last progress reports may disagree with each other, and a new leader does not have them. A job that has skipped its training
+// gets neither.
 func fillEndedTraining(v *state.View, view *wire.JobView) {
 	s, ok := v.Stage(nil, view.ID, "train")
-	if !ok || s.Kind != stagekind.Train || !s.Status.Final() {
+	if !ok || s.Kind != stagekind.Train || !s.Status.Final() || view.SkipReason() != "" {
 		return
 	}
 	summary := summarizeTraining(v, s)

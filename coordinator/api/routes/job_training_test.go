@@ -16,13 +16,15 @@ func TestJobView_TakesEndedTrainingFromTheState(t *testing.T) {
 	}{
 		"stopped early": {wire.TaskResult{Result: []byte(`{"epochs": 3, "valid": {"auc": 0.8}}`)}, "3/6 0.8"},
 		"extended":      {wire.TaskResult{Result: []byte(`{"epochs": 9, "valid": {"auc": 0.8}}`)}, "9/9 0.8"},
+		"skipped":       {wire.TaskResult{Result: []byte(`{"epochs": 3, "valid": {"auc": 0.8}, "skipped": "no new answers"}`)}, "0/0 0"},
 		"failed":        {wire.TaskResult{Error: "diverged", Cause: wire.CauseFatal}, "2/6 0.75"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newTrainingBench(t)
 			train := wire.Stage{Name: "train", Kind: stagekind.Train, Run: jobfile.Batch, Tasks: 1}
 			train.Settings = []byte(`{"train": {"epochs": 6}}`)
-			b.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "demo-a1", Name: "demo"}, Stages: []wire.Stage{train}})
+			job := wire.Job{ID: "demo-a1", Name: "demo", Kind: "pipeline"}
+			b.must(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: []wire.Stage{train}})
 			c.result.Task = "demo-a1/train/0"
 			c.result.Token = b.place(c.result.Task)
 			epochs := []wire.EpochMetrics{{Epoch: 1, ValidAUC: 0.75}, {Epoch: 2, ValidAUC: 0.7}}
@@ -38,6 +40,9 @@ func TestJobView_TakesEndedTrainingFromTheState(t *testing.T) {
 				}
 			}
 			checkView("without reports")
+			if name == "skipped" { // such a stage has no tasks that could report
+				return
+			}
 
 			late := wire.Progress{Task: c.result.Task, Token: c.result.Token, Epoch: 9, Epochs: 9, ValidAUC: 0.6}
 			if err := b.api.Progress(t.Context(), late); err != nil {

@@ -46,17 +46,19 @@ func (a *api) getSchedule(r *http.Request, v *state.View, on *state.Watch) (wire
 		return wire.ScheduleView{}, notFound("schedule", name)
 	}
 	view := scheduleView(v, on, s)
-	addSkipReasons(v, on, view.History)
+	addResultNotes(v, on, view.History)
 	return view, nil
 }
 
-// addSkipReasons sets FiringView.Skipped and Postponed. It reads the stages of every run, which is too slow for a list of schedules.
-func addSkipReasons(v *state.View, on *state.Watch, runs []wire.FiringView) {
+// addResultNotes sets FiringView.Skipped, Postponed and ResultNote. It reads the stages of every run, which is too slow for a
+// list of schedules.
+func addResultNotes(v *state.View, on *state.Watch, runs []wire.FiringView) {
 	for k, run := range runs {
 		if j, ok := v.Job(on, run.Job); ok && run.Job != "" {
 			job := state.JobView(v, on, j, 0)
 			runs[k].Skipped = job.SkipReason()
 			runs[k].Postponed = job.PostponeReason()
+			runs[k].ResultNote = job.ResultNote
 		}
 	}
 }

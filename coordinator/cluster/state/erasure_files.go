@@ -171,7 +171,7 @@ func (t *tx) replaceDatasets(c wire.Erase) {
 				continue
 			}
 			if old := t.dataset(oldID); old != nil {
-				successor.Name = old.Name
+				successor.Name = t.chooseDatasetName(successor.ID, old.Name)
 				successor.Created = old.Created
 				successor.Imported = old.Imported
 				successor.Mask = old.Mask

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -23,6 +24,7 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: v.mergedResult(w, j.ID)}
 	v.addStoredAnswersWarning(view.Result, j)
 	v.shortenJobGates(&view)
+	v.addOutcome(&view)
 	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
 	if ready != nil && j.Reason != "" {
 		if explained := v.withWaitReason(w, ready); explained != ready { // a copy, so it has a better reason
@@ -88,6 +90,9 @@ func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.Stag
 		view.Reason = v.waitReason(s)
 	}
 	parts.addTo(&view)
+	if view.Parts != nil && s.Kind == stagekind.Tune && s.Status != wire.Done {
+		view.Parts = v.countTrials(w, s) // a trial may continue after all its stages are done
+	}
 	tasks := v.Tasks(w, s.Job, s.Name)
 	for _, task := range tasks {
 		shown := *task

@@ -112,7 +112,8 @@ type JobFilter struct {
 	Before  uint64 // only jobs created before this Raft index
 	Starred bool
 
-	OmitReplicas bool // omit the jobs that run the replicas of deployed models
+	OmitReplicas   bool // omit the jobs that run the replicas of deployed models
+	OmitBenchmarks bool
 }
 
 // matches reports whether a job passes the filter, ignoring Name. Search must be in lower case.
@@ -125,6 +126,8 @@ func (f JobFilter) matches(j *wire.Job) bool {
 	case f.Before > 0 && j.CreateIndex >= f.Before:
 		return false
 	case f.OmitReplicas && j.Kind == kindServe:
+		return false
+	case f.OmitBenchmarks && j.Role == wire.Benchmark:
 		return false
 	case f.Starred && !j.Marks.Starred:
 		return false

@@ -52,6 +52,7 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 		if failedAtGate {
 			item.Kind = wire.JobRefused
 		}
+		item.Retryable = v.isRetryable(j)
 		items = append(items, item)
 	}
 	return items

@@ -55,7 +55,7 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 		view.Trials = settings.Tune.Trials
 	}
 
-	trials := trialsOf(v, w, s, settings.Tune, table)
+	trials := trialsOf(v, w, s, settings, table)
 	for _, trial := range trials {
 		if trial.Status.Final() {
 			view.Ended++
@@ -80,16 +80,17 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 
 // trialsOf returns a study's trials, ordered by number. A trial has one stage per rung, and the last rung determines
 // its status. If withNodes is true, each trial also lists the workers of its last rung.
-func trialsOf(v *View, w *Watch, s *wire.Stage, search jobfile.TuneSpec, withNodes bool) []wire.TrialView {
+func trialsOf(v *View, w *Watch, s *wire.Stage, study wire.TuneSettings, withNodes bool) []wire.TrialView {
 	byNumber := map[int]*wire.TrialView{}
-	for _, rung := range v.Parts(w, s.Job, s.Name) { // the rungs of a trial come in order
+	rungs := v.Parts(w, s.Job, s.Name)
+	for _, rung := range rungs { // the rungs of a trial come in order
 		var settings wire.TrialSettings
 		if json.Unmarshal(rung.Settings, &settings) != nil {
 			continue
 		}
 		trial := byNumber[settings.Number]
 		if trial == nil {
-			trial = &wire.TrialView{Number: settings.Number, Params: v.searchedValues(w, rung, search, settings.Params)}
+			trial = &wire.TrialView{Number: settings.Number, Params: v.searchedValues(w, rung, study.Tune, settings.Params)}
 			byNumber[settings.Number] = trial
 		}
 		trial.Rung = settings.Rung
@@ -103,6 +104,7 @@ func trialsOf(v *View, w *Watch, s *wire.Stage, search jobfile.TuneSpec, withNod
 	for _, number := range slices.Sorted(maps.Keys(byNumber)) {
 		trials = append(trials, *byNumber[number])
 	}
+	markPrunedTrials(trials, s, study, rungs)
 	return trials
 }
 

@@ -2,10 +2,45 @@ package state
 
 import (
 	"encoding/json"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
+
+// DescribeSearchedValues replaces the overrides in a study's result with each trial's values of the searched keys. The stored
+// result keeps the overrides, because the final training applies them.
+func (v *View) DescribeSearchedValues(j *wire.JobView) {
+	result := decodeField[*wire.Tuned](j.Result, "tune")
+	if result == nil {
+		return
+	}
+	study, ok := v.StudyOf(nil, j.ID)
+	var settings wire.TuneSettings
+	if !ok || json.Unmarshal(study.Settings, &settings) != nil {
+		return
+	}
+	describe := func(number int, proposed map[string]json.RawMessage) map[string]json.RawMessage {
+		return v.searchedValues(nil, v.findFirstRung(study, number), settings.Tune, proposed)
+	}
+	result.Best = describe(result.Number, result.Best)
+	for k, trial := range result.Trials {
+		result.Trials[k].Params = describe(trial.Number, trial.Params)
+	}
+	j.Result["tune"] = must(json.Marshal(result))
+}
+
+// findFirstRung returns the stage of a trial's first rung. A run that has skipped its training has no trials of its own. The
+// stage is empty if the job with the trial has been deleted.
+func (v *View) findFirstRung(study *wire.Stage, number int) *wire.Stage {
+	origin, _, _ := strings.Cut(originOf(study), "/")
+	for _, job := range []string{study.Job, origin} {
+		if rung, ok := v.Stage(nil, job, jobfile.TrialStage(study.Name, number, 0)); ok {
+			return rung
+		}
+	}
+	return &wire.Stage{}
+}
 
 // searchedValues returns a trial's value of each searched key, given the stage of its first rung. proposed has the study's
 // overrides, which omit the values that training derives from the data, and may include keys that are not searched.

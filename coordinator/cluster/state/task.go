@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
@@ -268,7 +269,18 @@ func (t *tx) putDataset(d wire.Dataset) {
 		d.Created = old.Created
 		d.Imported = old.Imported
 	}
+	d.Name = t.chooseDatasetName(d.ID, d.Name)
 	t.put(tableDatasets, &d)
+}
+
+// chooseDatasetName returns the name of a dataset that is about to be stored. A dataset keeps its first name, because users
+// delete datasets by their names. A benchmark's name is only a placeholder.
+func (t *tx) chooseDatasetName(id, offered string) string {
+	old := t.dataset(id)
+	if old == nil || t.level() < featurelevel.FirstDatasetNames || strings.HasSuffix(old.Name, wire.BenchmarkSuffix) {
+		return offered
+	}
+	return old.Name
 }
 
 // failTask counts a task's own failure against the stage's retries. A failure with wire.CauseTask is retried after a

@@ -145,6 +145,7 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	tags := map[string]string{
 		tracking.NameTag: compared.Nickname, "mlflow.note.content": j.Marks.Note, "cohort.name": j.Name, "cohort.kind": j.Kind,
 		"cohort.schedule": j.Schedule, "cohort.weights_sha256": result.Weights,
+		"cohort.result_note": compared.ResultNote,
 	}
 	if j.Marks.Starred {
 		tags["cohort.starred"] = "true"
@@ -181,8 +182,11 @@ func paramsOf(settings runs.Settings) map[string]string {
 
 // pointsOf returns all metric points of a job: the per-epoch metrics, with the epoch as the step, and the model's final
 // metrics. Epochs have no timestamps, so every point gets the job's end time, or its submission time if it has not
-// ended.
+// ended. A job that has skipped its training has no points.
 func pointsOf(j *wire.Job, r wire.ComparedRun, members map[string]json.RawMessage) (all []tracking.Point) {
+	if r.Skipped != "" {
+		return nil
+	}
 	add := func(key string, value float64, step int) {
 		all = append(all, tracking.Point{Key: key, Value: tracking.Float(value), Time: cmp.Or(j.Ended, j.Submitted), Step: int64(step)})
 	}

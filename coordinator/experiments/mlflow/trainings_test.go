@@ -65,6 +65,25 @@ func TestSearchRuns_SeesLatestEpochOfRunningJob(t *testing.T) {
 	finds("end_time > 0", "")
 }
 
+func TestSearchRuns_FindsNoMetricsOfASkippedTraining(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	token := c.start("idle", "pipeline", 1)
+	c.report("idle", token, 1, 0.75)
+	result := `{"skipped": "no new answers", "test": {"auc": 0.8}, "baselines": {"logistic": {"auc": 0.7}}}`
+	c.apply(wire.CmdTaskResult, wire.TaskResult{Task: "idle/train/0", Token: token, Result: []byte(result)})
+	for filter, want := range map[string]int{
+		"metrics.valid_auc > 0":    0,
+		"metrics.test_auc > 0":     0,
+		"metrics.logistic_auc > 0": 0,
+		"tags.cohort.result_note = 'training skipped: no new answers'": 1,
+	} {
+		if got := c.search(fmt.Sprintf(`"filter": %q`, filter)); len(got) != want {
+			t.Errorf("%q finds %q, want %d runs", filter, got, want)
+		}
+	}
+}
+
 func TestSearch_IsNotServedByDeposedLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

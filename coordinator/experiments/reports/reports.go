@@ -129,6 +129,7 @@ func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.Da
 
 var (
 	errNoPredictions = errors.New("no test predictions are stored")
+	errNotTrained    = errors.New("the training was skipped")
 	errTooManyRuns   = errors.New("not among the first 50 runs")
 )
 
@@ -182,9 +183,7 @@ func (s *reports) serveDifferences(r *http.Request) (_ []wire.TestDifference, er
 		}
 		found := &summary{fault: errTooManyRuns}
 		if k < maxIntervals {
-			if found, err = s.summaryOf(r.Context(), v, j); err != nil {
-				found = &summary{fault: err} // the other runs can still be compared
-			}
+			found = s.comparedSummaryOf(r.Context(), v, j)
 		}
 		if k == 0 {
 			first = found
@@ -197,6 +196,18 @@ func (s *reports) serveDifferences(r *http.Request) (_ []wire.TestDifference, er
 		all = append(all, d)
 	}
 	return all, nil
+}
+
+// comparedSummaryOf is like summaryOf, but returns an error as the summary's fault, so that the other runs can still be compared.
+func (s *reports) comparedSummaryOf(ctx context.Context, v *state.View, j *wire.Job) *summary {
+	if view := state.JobView(v, nil, j, 0); view.SkipReason() != "" {
+		return &summary{fault: errNotTrained}
+	}
+	found, err := s.summaryOf(ctx, v, j)
+	if err != nil {
+		return &summary{fault: err}
+	}
+	return found
 }
 
 // intervalOf returns the AUC of test minus the AUC of first, with its confidence interval. The error explains why the

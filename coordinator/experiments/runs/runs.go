@@ -10,9 +10,17 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Of returns the metrics of the model that a job trains, and the job's result.
+// Of returns the metrics of the model that a job trains, and the job's result. A job that has skipped its training has no
+// metrics, so that it is never ranked with an earlier run's model.
 func Of(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[string]json.RawMessage) {
 	run := wire.ComparedRun{ID: j.ID, Name: j.Name, Nickname: j.NicknameOrDefault(), Marks: j.Marks, Status: j.Status, Submitted: j.Submitted, Ended: j.Ended}
+	view := state.JobView(v, on, j, 0)
+	result := view.Result
+	run.ResultNote = view.ResultNote
+	run.Skipped = view.SkipReason()
+	if run.Skipped != "" {
+		return run, result
+	}
 	for _, s := range v.Stages(on, j.ID) {
 		if s.Kind == stagekind.Train && s.Of == "" {
 			run.Stage = s.Name
@@ -23,7 +31,6 @@ func Of(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[stri
 	if n := len(run.Epochs); n > 0 {
 		run.Last = &run.Epochs[n-1]
 	}
-	result := state.JobView(v, on, j, 0).Result
 	if text := result["test"]; text != nil {
 		var test wire.Measures
 		if json.Unmarshal(text, &test) == nil {

@@ -1,16 +1,12 @@
 package placement
 
 import (
-	"encoding/json"
-	"fmt"
 	"maps"
-	"slices"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
-	"cohort/dkt/tune"
 )
 
 // best is the name of the study's output that holds the best hyperparameters. Later stages read it under the same name.
@@ -99,54 +95,4 @@ func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[
 	test.Settings = b.settings(set)
 	b.addAfter(test, name)
 	return test.Name
-}
-
-// Study returns the search that a study's settings describe.
-func Study(s wire.TuneSettings) tune.Study {
-	t := s.Tune
-	study := tune.Study{
-		Sampler:   t.Sampler,
-		Startup:   t.Startup,
-		Lag:       max(t.Lag, 1),
-		Seed:      t.Seed,
-		Trials:    t.Trials,
-		Rungs:     t.Rungs,
-		Reduction: t.Reduction,
-		Epochs:    trialEpochs(s),
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.Space)) {
-		p := tuneParameter(name, t.Space[name])
-		if s.Baseline && p.Int {
-			p.Multiple = s.Train.Model.Describe().Multiples[name]
-		}
-		study.Space = append(study.Space, p)
-	}
-	if s.Baseline {
-		study.Baseline = ownSettings(s)
-	}
-	return study
-}
-
-// trialEpochs returns the maximum number of epochs for a trial.
-func trialEpochs(s wire.TuneSettings) int {
-	if s.Tune.Epochs > 0 {
-		return s.Tune.Epochs
-	}
-	return s.Train.Train.Epochs
-}
-
-// tuneParameter converts a hyperparameter's domain in the job file to the form that package tune uses.
-func tuneParameter(name string, d jobfile.TuneDomain) tune.Param {
-	p := tune.Param{Name: name, Step: d.Step, Log: d.Log, Int: d.Int}
-	for _, v := range d.Values {
-		text, err := json.Marshal(v)
-		if err != nil {
-			panic(fmt.Sprintf("placement: cannot encode a value of the hyperparameter %s: %v", name, err)) // cannot happen: the value was decoded from JSON
-		}
-		p.Values = append(p.Values, text)
-	}
-	if d.Low != nil && d.High != nil {
-		p.Low, p.High = *d.Low, *d.High
-	}
-	return p
 }

@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -88,7 +89,7 @@ func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Stu
 	if err := json.Unmarshal(study.Settings, &set); err != nil {
 		return Decision{}, false // the settings were written by a newer release
 	}
-	search := Study(set)
+	search := tuning.Study(set)
 	if search.Check() != nil {
 		return closeStudy(study, nil), true // after the study is closed, its own stage runs and reports the invalid settings
 	}
@@ -97,7 +98,7 @@ func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Stu
 	var results []tune.Result
 	for _, trial := range trials {
 		exists[trial.Name] = true
-		if r, ok := rungResult(trial); ok {
+		if r, ok := tuning.RungResult(trial); ok {
 			results = append(results, r)
 		}
 	}
@@ -127,27 +128,11 @@ func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Stu
 	return Decision{}, false
 }
 
-// rungResult returns the result of a trial stage. ok is false if the stage has not ended. A stage that did not succeed
-// counts as failed, so that the search avoids its hyperparameters.
-func rungResult(trial *wire.Stage) (r tune.Result, ok bool) {
-	if !trial.Status.Final() {
-		return r, false
-	}
-	var set wire.TrialSettings
-	err := json.Unmarshal(trial.Settings, &set)
-	if err != nil || trial.Status != wire.Done {
-		return tune.Result{Number: set.Number, Rung: set.Rung, Failed: true}, true
-	}
-	var result wire.Trial
-	err = json.Unmarshal(trial.Result, &result)
-	return tune.Result{Number: set.Number, Rung: set.Rung, Value: result.Value, Failed: err != nil}, true
-}
-
 // trialStage returns the stage for one rung of a trial. It is a gang of one task with one core, so that several trials
 // fit on a machine. It resumes from the state of the previous rung.
 func trialStage(v *state.View, study *wire.Stage, set wire.TuneSettings, a tune.Action) wire.Stage {
 	trial := wire.TrialSettings{TrainSettings: set.Train, Number: a.Number, Rung: a.Rung, Epochs: a.Epochs, Params: trialParams(set, a)}
-	trial.Train.Epochs = trialEpochs(set)
+	trial.Train.Epochs = tuning.TrialEpochs(set)
 	text, err := json.Marshal(trial)
 	if err != nil {
 		panic(fmt.Sprintf("placement: cannot encode the settings of trial %d: %v", a.Number, err)) // cannot happen: the settings were decoded from JSON

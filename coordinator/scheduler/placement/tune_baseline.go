@@ -10,27 +10,6 @@ import (
 	"cohort/dkt/tune"
 )
 
-// The learning rate and batch size that training derives for a log of medium size; see train.BatchAndRate.
-const (
-	typicalRate  = "0.01"
-	typicalBatch = "32"
-)
-
-// ownSettings returns the job's own value of each hyperparameter, by path.
-func ownSettings(s wire.TuneSettings) map[string]tune.Setting {
-	own := map[string]tune.Setting{}
-	for path, value := range jobfile.TunableValues(s.Train.Model, s.Train.Train) {
-		own[path] = tune.Setting{Value: value}
-	}
-	if s.Train.Train.LR == 0 {
-		own["train.lr"] = tune.Setting{Value: json.RawMessage(typicalRate), Automatic: true}
-	}
-	if s.Train.Train.Batch == 0 {
-		own["train.batch"] = tune.Setting{Value: json.RawMessage(typicalBatch), Automatic: true}
-	}
-	return own
-}
-
 // trialParams returns the settings in which a trial differs from its job. Searching the learning rate or the batch size
 // gives a job jobfile.BatchScalingAuto. A trial that leaves both automatic gets the scaling of a job without a search instead,
 // which is more accurate on a large log.

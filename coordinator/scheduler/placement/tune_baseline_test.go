@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
@@ -39,7 +40,7 @@ func TestStudy_StartsWithTheJobsOwnSettings(t *testing.T) {
 		"train: {lr: 0.005, batch: 16}": `{"model.dropout":0.3,"model.hidden":32,"train.batch":16,"train.lr":0.005}`,
 	} {
 		_, set := submitStudy(t, space+train, placement.Run{Level: featurelevel.BaselineTrials})
-		actions, _ := placement.Study(set).Next(nil)
+		actions, _ := tuning.Study(set).Next(nil)
 		if got, _ := json.Marshal(actions[0].Params); string(got) != want {
 			t.Errorf("%q: got %s, want %s", train, got, want)
 		}
@@ -49,7 +50,7 @@ func TestStudy_StartsWithTheJobsOwnSettings(t *testing.T) {
 func TestStudy_ProposesValidSizesFromItsFeatureLevelOn(t *testing.T) {
 	for level, want := range map[int]bool{featurelevel.BaselineTrials - 1: false, featurelevel.BaselineTrials: true} {
 		_, set := submitStudy(t, sizeSearch, placement.Run{Level: level})
-		actions, _ := placement.Study(set).Next(nil)
+		actions, _ := tuning.Study(set).Next(nil)
 		allValid := true
 		for _, a := range actions {
 			trial, err := set.Train.Overlay(a.Params)

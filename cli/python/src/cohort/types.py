@@ -176,6 +176,9 @@ class Job(TypedDict, total=False):
     epochs: int
     length_note: str  # explains why epochs can grow when validation loss decides the number of epochs
     idle_note: str  # names train.workers, tune.lag or train.gpu if it keeps hardware idle
+    result_note: str  # why the job trained no model, or did not promote its version
+    test_auc: float  # absent if the job skipped its training
+    retryable: bool
     loss: float
     valid_auc: float
     submitted_ms: int

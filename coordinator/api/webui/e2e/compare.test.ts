@@ -33,7 +33,7 @@ test('the best of 20 runs is found, and why it is better', async () => {
   await page.getByRole('link', { name: 'Compare', exact: true }).click()
   await page.getByRole('link', { name: 'grid', exact: true }).click()
   const best = page.getByRole('region', { name: 'Best run' })
-  await best.getByRole('link', { name: nickname(0) }).waitFor()
+  await best.getByRole('heading', { name: `${ranked[0]?.id} ${nickname(0)}` }).waitFor()
   expect(ranked[0]?.best.valid_auc).toBe(Math.max(...ranked.map((r) => r.best.valid_auc)))
   await best.getByText(/significantly better than \d+ runs/).waitFor()
   const why = best.getByRole('listitem').first()
@@ -41,7 +41,7 @@ test('the best of 20 runs is found, and why it is better', async () => {
   const rate = await rows().first().locator('[data-head="train.lr"]').textContent()
   expect(await why.getByRole('term').first().textContent()).toBe(rate)
 
-  await expect.poll(() => rows().getByRole('link').allTextContents()).toEqual(ranked.map((r) => r.nickname))
+  await expect.poll(() => rows().getByRole('link').allTextContents()).toEqual(ranked.map((r) => r.id))
   await expect.poll(() => rows().last().textContent()).toMatch(/−0\.\d{4} worse−0\.\d{4} to −0\.\d{4}/)
   const heads = await page.getByRole('columnheader').allTextContents()
   expect(heads.slice(0, 5)).toEqual(['Run', 'train.batch', 'train.lr', 'Validation AUC', 'Test AUC'])
@@ -185,7 +185,7 @@ test('no run is the best if the runs were tested on different answers', async ()
   await rows().getByText('tested on different answers', { exact: true }).first().waitFor()
   expect(await page.getByText(/best validation AUC|Best run by/).count()).toBe(0)
   await page.getByRole('link', { name: /^Compare the 2 runs/ }).click()
-  await page.getByRole('region', { name: 'Best run' }).getByRole('link', { name: 'winner' }).waitFor()
+  await page.getByRole('region', { name: 'Best run' }).getByText('winner').waitFor()
 })
 
 test("a job is compared with a client's run", async () => {
@@ -194,7 +194,7 @@ test("a job is compared with a client's run", async () => {
   await post(cluster, 'runs/log-batch', { run_id: run, metrics })
   await page.goto(`${cluster.url}/#/compare?run=${run}&run=${ranked[1]?.id}&run=gone&metric=valid_auc`)
   await page
-    .getByRole('img', { name: new RegExp(`notebook: 2 values .*; ${nickname(1)}: 4 values`) })
+    .getByRole('img', { name: new RegExp(`notebook: 2 values .*; ${ranked[1]?.id} ${nickname(1)}: 4 values`) })
     .waitFor()
   await page.getByText('do not exist: gone').waitFor()
 })

@@ -61,7 +61,7 @@ test('a failure is there once with its alert, until a person dismisses it', asyn
   await page.reload()
   await page.getByText('firing alerts').waitFor({ state: 'attached' })
   await needs()
-    .getByRole('button', { name: `Retry ${id}` })
+    .getByRole('link', { name: `Details ${id}` }) // a retry cannot repair a misspelt column
     .waitFor()
   await expect.poll(() => needs().getByRole('listitem').count()).toBe(2)
   await expectAccessible(page)

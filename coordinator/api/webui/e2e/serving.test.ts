@@ -52,13 +52,14 @@ test('the example request gets a prediction and records nothing, and the table f
 
 test('a canary gets its next step, and is rolled back', async () => {
   await show('serving', 'Serving')
-  await page.getByText('Version 1 serves 90 % of students').waitFor()
-  await page.getByText(/histories have the answers that .* read up to/).waitFor()
+  const shareOf = (version: number) =>
+    page.getByRole('row', { name: `${model} @${version}` }).locator('[data-head="Students"]').allInnerTexts()
+  await expect.poll(() => shareOf(1)).toEqual(['90 %'])
   await expectAccessible(page)
   await confirm('Route 50 % to @2', 'Route 50 % to @2')
-  await page.getByText('version 2 serves 50 %').waitFor()
+  await expect.poll(() => shareOf(2)).toEqual(['50 %'])
   await confirm(`Roll back ${model}`, 'Roll back', { Reason: 'seen enough' })
-  await page.getByText('Version 1 serves all students').waitFor()
+  await expect.poll(() => shareOf(1)).toEqual(['100 %'])
 })
 
 test('production and traffic are rolled back together', async () => {
@@ -81,8 +82,12 @@ test('production and traffic are rolled back together', async () => {
 
 test('a version shows how it has predicted live answers', async () => {
   await sendAnswers(cluster, ['bob', 'eve', 'joe'], 20)
+  await show('overview', 'Overview')
+  const figures = page.getByRole('region', { name: `In production: ${model}` }).getByRole('term')
+  await expect.poll(() => figures.allInnerTexts(), { timeout: 30_000 }).toEqual(['Test AUC', 'Recent answers'])
   await countAnswers(cluster)
   await show(`models/${model}/1`, `${model}@1`)
+  await page.getByText(/histories have the answers that .* read up to/).waitFor()
   await page.getByText('AUC on 57 answers').waitFor() // a student's first answer is not predicted
   await page.getByRole('table', { name: 'Live answers by earlier answers' }).waitFor()
   await expectAccessible(page)

@@ -10,6 +10,7 @@ import {
   settingLabel,
   textOf,
   withEffectiveSettings,
+  withoutSkippedRuns,
 } from './compare'
 import type { ComparedRun, Epoch } from './types'
 
@@ -121,4 +122,15 @@ test.each([
   const first = { ...run('a'), test: { ...measures, answers: 100 } }
   const second = { ...run('b'), test: { ...measures, answers } }
   expect(haveDifferentTests([first, second, run('untested')], [{ job: 'b', reason }])).toBe(want)
+})
+
+test('skipped runs leave a comparison, with the settings in which only they differ', () => {
+  const runs = [run('a', 0.7), { ...run('idle'), skipped: 'no new answers' }, run('b', 0.8)]
+  const settings = [
+    { key: 'train.lr', values: [1, 2, 3] },
+    { key: 'train.seed', values: [1, 2, 1] },
+  ]
+  const trained = withoutSkippedRuns({ runs, settings })
+  expect(trained.runs.map((r) => r.id)).toEqual(['a', 'b'])
+  expect(trained.settings).toEqual([{ key: 'train.lr', values: [1, 3] }])
 })

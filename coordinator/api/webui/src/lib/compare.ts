@@ -26,6 +26,20 @@ export function withEffectiveSettings(c: Comparison): Comparison {
   return { ...c, settings: c.effective_settings?.filter((s) => !s.incidental) ?? c.settings }
 }
 
+// withoutSkippedRuns returns the comparison of the runs that have not skipped their training.
+export function withoutSkippedRuns(c: Comparison): Comparison {
+  const hasTrained = (_: unknown, k: number) => !c.runs[k]?.skipped
+  const narrow = (settings: Comparison['settings']) =>
+    settings
+      .map((s) => ({ ...s, values: s.values.filter(hasTrained) }))
+      .filter((s) => new Set(s.values.map((value) => JSON.stringify(value))).size > 1)
+  return {
+    runs: c.runs.filter(hasTrained),
+    settings: narrow(c.settings),
+    ...(c.effective_settings && { effective_settings: narrow(c.effective_settings) }),
+  }
+}
+
 // sortableOf returns the sort key of a setting's value.
 export function sortableOf(v: Value | undefined): Sortable {
   return typeof v === 'number' ? v : textOf(v) || undefined

@@ -18,6 +18,10 @@ export function jobsPath(query: URLSearchParams, limit: number): string {
   const asked = new URLSearchParams({ limit: String(limit), result: 'test' }) // full results can be large
   asked.append('result', 'baselines')
   asked.append('result', 'warnings')
+  if (query.get('kind') !== 'all') {
+    asked.set('omit_replicas', 'true')
+    asked.set('omit_benchmarks', 'true')
+  }
   for (const [ours, theirs] of Object.entries(filters)) {
     const value = query.get(ours)
     if (value) asked.set(theirs, value)
@@ -28,12 +32,13 @@ export function jobsPath(query: URLSearchParams, limit: number): string {
 }
 
 // runningFirst merges both lists and puts running jobs first, then pending jobs, then the rest. `open` holds
-// unfinished jobs, which may be older than every job in `newest`.
+// unfinished jobs, which may be older than every job in `newest`. The jobs of benchmarks among them are left out.
 export function runningFirst(newest: Job[], open: Job[]): Job[] {
   const listed = new Set(newest.map((j) => j.id))
   const rank = (j: Job) =>
     j.kind === 'serve' ? 2 : j.status === 'running' ? 0 : j.status === 'pending' ? 1 : 2
-  return [...newest, ...open.filter((j) => !listed.has(j.id))].sort((a, b) => rank(a) - rank(b))
+  const older = open.filter((j) => !listed.has(j.id) && j.role !== 'benchmark')
+  return [...newest, ...older].sort((a, b) => rank(a) - rank(b))
 }
 
 // warningsOf returns a job's warnings: problems that did not make the job fail.

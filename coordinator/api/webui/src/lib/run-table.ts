@@ -42,6 +42,11 @@ export function isJob(run: LoggedRun): boolean {
   return !run.info.last_logged_time
 }
 
+// runName names a run in a text. A job has its ID and its nickname, as in the lists of jobs.
+export function runName(run: LoggedRun): string {
+  return isJob(run) ? `${run.info.run_id} ${run.info.run_name}` : run.info.run_name
+}
+
 export function runLink(run: LoggedRun): string {
   return link([isJob(run) ? 'jobs' : 'runs', run.info.run_id])
 }

@@ -6,8 +6,8 @@ function trialWith(fields: Partial<Trial>): Trial {
   return { ...progress, status: 'done', reason: '', value: 0.5, params: null, ...fields }
 }
 
-test('only searched keys are shown, even if a trial lacks their values', () => {
-  const first = trialWith({ params: { 'train.batch_scaling': 'large' } })
+test('all searched keys are shown, even if a trial lacks their values', () => {
+  const first = trialWith({ params: { 'model.dropout': 0.1 } })
   const second = trialWith({ params: { 'train.lr': 0.000123456, 'model.dropout': 0 } })
   expect(searchedKeys([first, second, trialWith({})])).toEqual(['model.dropout', 'train.lr'])
   expect(paramLabel(first, 'train.lr')).toBeUndefined()

@@ -12,6 +12,7 @@ export interface Trial {
   epochs: number
   value: number | null
   params: Record<string, Value> | null
+  pruned?: boolean
   best?: boolean
   started_ms: number
   ended_ms: number
@@ -19,12 +20,14 @@ export interface Trial {
 
 export type ScoredTrial = Trial & { value: number }
 
-// searchedKeys returns the keys of the search space. The first trial may also set train.batch_scaling, which cannot be
-// searched (jobfile.BatchScalingPath).
+// searchedKeys returns the keys of the search space.
 export function searchedKeys(trials: Trial[]): string[] {
-  const keys = new Set(trials.flatMap((t) => Object.keys(t.params ?? {})))
-  keys.delete('train.batch_scaling')
-  return [...keys].sort()
+  return [...new Set(trials.flatMap((t) => Object.keys(t.params ?? {})))].sort()
+}
+
+// stateOf returns the state that a table shows for a trial.
+export function stateOf(trial: Trial): string {
+  return trial.pruned ? 'pruned' : trial.status
 }
 
 // paramLabel formats a trial's value of a key. It returns undefined if the value is unknown.

@@ -104,7 +104,7 @@ export interface JobResult {
   version?: number
   promoted?: boolean // absent if the job did not request a promotion
   why?: string
-  skipped?: string // why a pipeline with the starter trained no model
+  skipped?: string // why a pipeline trained no model
   starter?: { model: string; version: number } // the starter version that was in production before the training
   tune?: { best: Record<string, Value> | null; value: number; best_trial: number }
   cross?: { auc: number[] | null; mean: number; spread: number }

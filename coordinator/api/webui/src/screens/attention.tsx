@@ -95,7 +95,7 @@ function Actions({ item: a, alerts }: { item: Attention; alerts: Alert[] }) {
   }
   return (
     <span class="actions">
-      {a.kind === 'job_failed' ? (
+      {a.retryable ? (
         <Retry job={a.job} />
       ) : a.kind === 'promotable' ? (
         <Promote version={{ model: a.model ?? '', version: a.version ?? 0 }} />

@@ -12,7 +12,6 @@ import { link } from '../lib/route'
 import type { ComparedRun, Comparison } from '../lib/types'
 import { Bar } from '../ui/bar'
 import type { Row } from './compare-table'
-import { nicknameOf } from './marks'
 
 const mostEffects = 4
 const mostValues = 5
@@ -43,7 +42,8 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
     <section aria-label="Best run">
       <h2>
         <span class="dim">Best run by validation AUC:</span>{' '}
-        <a href={link(['jobs', best.run.id])}>{nicknameOf(best.run)}</a>
+        <a href={link(['jobs', best.run.id])}>{best.run.id}</a>{' '}
+        <span class="nickname">{best.run.nickname}</span>
       </h2>
       <dl class="tiles in-a-row">
         <div>

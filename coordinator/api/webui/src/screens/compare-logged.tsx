@@ -12,7 +12,7 @@ import { plural, significant } from '../lib/format'
 import { useNow, useOnce } from '../lib/live'
 import { callPath, type LoggedRun } from '../lib/mlflow'
 import { setQuery } from '../lib/route'
-import { type Field, fieldValue, runLink, splitField } from '../lib/run-table'
+import { type Field, fieldValue, runLink, runName, splitField } from '../lib/run-table'
 import { save } from '../lib/save'
 import { Bar } from '../ui/bar'
 import { Curve, lineColor, lineColors } from '../ui/curve'
@@ -97,7 +97,7 @@ function Fields({ caption, head, fields, runs }: FieldsProps) {
   const columns = runs.map(
     (run): Column<Field> => ({
       id: run.info.run_id,
-      head: run.info.run_name,
+      head: runName(run),
       num: true,
       cell: (field) => cellOf(run, field, now),
     }),
@@ -168,7 +168,8 @@ function Legend({ runs, lit, light }: { runs: LoggedRun[] } & Highlight) {
   return (
     <ul class="run-legend" aria-label="Compared runs">
       {runs.map((run, k) => {
-        const { run_id: id, run_name: name, status } = run.info
+        const { run_id: id, status } = run.info
+        const name = runName(run)
         const [on, off] = [() => light(id), () => light(undefined)]
         return (
           <li key={id} class={id === lit ? 'marked' : undefined}>
@@ -211,7 +212,7 @@ function Chart({ runs, metric, lit, light }: { runs: LoggedRun[]; metric: string
               xLabel={stepless ? 'Point' : 'Step'}
               x={x}
               lines={runs.map((run, k) => ({
-                label: run.info.run_name,
+                label: runName(run),
                 points: lines[k] ?? [],
                 color: colorOf(k),
                 faint: k >= lineColors,
@@ -224,7 +225,7 @@ function Chart({ runs, metric, lit, light }: { runs: LoggedRun[]; metric: string
             />
             {broken.length > 0 && (
               <p class="dim">
-                Not drawn: NaN or infinite values of {broken.map((r) => r.info.run_name).join(', ')}.
+                Not drawn: NaN or infinite values of {broken.map(runName).join(', ')}.
               </p>
             )}
           </>
@@ -242,12 +243,12 @@ function Bars({ runs, metric }: { runs: LoggedRun[]; metric: string }) {
     <figure class="curve">
       <figcaption>{metric}</figcaption>
       <dl class="logged">
-        {runs.flatMap(({ info }, k) => {
+        {runs.flatMap((run, k) => {
           const value = values[k] ?? '–'
           const share = typeof value === 'number' ? (value - low) / (high - low || 1) : 0
           return [
-            <dt key={info.run_id}>{info.run_name}</dt>,
-            <dd key={`${info.run_id} has`}>
+            <dt key={run.info.run_id}>{runName(run)}</dt>,
+            <dd key={`${run.info.run_id} has`}>
               <Bar share={share} label={significant(value)} />
             </dd>,
           ]

@@ -8,14 +8,14 @@ import {
 } from '../lib/compare'
 import type { Interval, TestDifference } from '../lib/findings'
 import { decimal, signed } from '../lib/format'
-import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { ComparedRun, Comparison, Value } from '../lib/types'
-import { Clamp } from '../ui/clamp'
+import { Clamp, Detail } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
 import { type Column, Table } from '../ui/table'
-import { EditMarks, nicknameOf, Star } from './marks'
+import { JobName } from './job-name'
+import { EditMarks, Star } from './marks'
 
 // Row is a run in a comparison.
 export interface Row {
@@ -48,7 +48,7 @@ export function RunTable({ settings, rows, hasBest, lit, light }: Props) {
     sort: (r) => value(r.run),
   })
   const columns: Column<Row>[] = [
-    { head: 'Run', main: true, cell: (r) => <Name row={r} light={light} />, sort: (r) => nicknameOf(r.run) },
+    { head: 'Run', main: true, cell: (r) => <Name row={r} light={light} />, sort: (r) => r.run.id },
     ...settings.leading.map(settingColumn),
     measure('Validation AUC', (run) => run.best?.valid_auc),
     measure('Test AUC', (run) => run.test?.auc),
@@ -88,15 +88,13 @@ function settingColumn({ key, values }: Comparison['settings'][number]): Column<
 function Name({ row: { run, color }, light }: { row: Row; light: Props['light'] }) {
   return (
     <>
-      <Star run={run} />
-      <a href={link(['jobs', run.id])} onFocus={() => light(run.id)} onBlur={() => light(undefined)}>
+      <div class="name-line" onFocusIn={() => light(run.id)} onFocusOut={() => light(undefined)}>
+        <Star run={run} />
         <span class="key" style={{ background: `var(${color ?? '--rule'})` }} />
-        {nicknameOf(run)}
-      </a>{' '}
+        <JobName id={run.id} nickname={run.nickname} />
+      </div>
       {run.status !== 'done' && <State of={run.status} />}
-      <small class="wide">
-        <Clamp end={run.id}>{run.id}</Clamp>
-      </small>
+      {run.result_note && <Detail>{run.result_note}</Detail>}
       <small class="narrow">validation {decimal(run.best?.valid_auc)}</small>
       {run.marks?.note && (
         <small class="noted">

@@ -10,6 +10,7 @@ import {
   order,
   pointsOf,
   withEffectiveSettings,
+  withoutSkippedRuns,
 } from '../lib/compare'
 import { maxComparedRuns } from '../lib/compare-logged'
 import type { TestDifference } from '../lib/findings'
@@ -24,8 +25,8 @@ import { Curve, lineColor, lineColors } from '../ui/curve'
 import { Copy, Hint, Loaded } from '../ui/hint'
 import { Best, NoBest } from './compare-best'
 import { LoggedComparison } from './compare-logged'
+import { SkippedRuns } from './compare-skipped'
 import { type Row, RunTable } from './compare-table'
-import { nicknameOf } from './marks'
 import { useExperiments } from './runs'
 
 // Compare shows runs side by side. The URL names jobs ("?job=A&job=B"), all jobs with a name ("?name=NAME"), or
@@ -96,12 +97,12 @@ function Found({ ids, query, experiments }: Selection & { experiments: string[] 
 // Choose lists the job names, each with a link that compares all its runs. Individual runs are selected on
 // the Jobs and Runs screens.
 function Choose() {
-  const jobs = useLive<Job[]>('/v1/jobs?limit=500&result=test')
+  const jobs = useLive<Job[]>('/v1/jobs?limit=500&result=none&omit_replicas=true&omit_benchmarks=true')
   return (
     <Loaded live={jobs}>
       {(all) => {
         const names = new Map<string, number>()
-        for (const j of all) if (j.kind !== 'serve') names.set(j.name, (names.get(j.name) ?? 0) + 1)
+        for (const j of all) names.set(j.name, (names.get(j.name) ?? 0) + 1)
         if (names.size === 0) {
           return (
             <Hint title="No runs to compare yet" command="cohort job run train.yaml --set train.lr=0.003">
@@ -134,21 +135,24 @@ function Runs({ of, query }: { of: string[][]; query: URLSearchParams }) {
   const live = useLive<Comparison>(`/v1/compare?${new URLSearchParams(of)}`)
   return (
     <Loaded live={live}>
-      {(c) =>
-        c.runs.length > 0 ? (
-          <Side of={c} query={query} />
-        ) : (
-          <Hint title="No run has this name" command="cohort job list" />
+      {(c) => {
+        if (c.runs.length === 0) return <Hint title="No run has this name" command="cohort job list" />
+        return (
+          <>
+            <SkippedRuns runs={c.runs.filter((r) => r.skipped)} />
+            {c.runs.some((r) => !r.skipped) && <Side of={c} query={query} />}
+          </>
         )
-      }
+      }}
     </Loaded>
   )
 }
 
 // Side shows the best run, the curves and the table. Hovering over a curve highlights its row, and vice
 // versa.
-function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
+function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
   const [lit, setLit] = useState<string>()
+  const c = useMemo(() => withoutSkippedRuns(all), [all])
   const effective = withEffectiveSettings(c)
   const ranked = useMemo(() => order(c.runs), [c])
   const differences = useDifferences(ranked.flatMap((k) => c.runs[k] ?? []))
@@ -181,7 +185,7 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
             <Copy text={location.href} label="Copy link" />
             <button
               type="button"
-              onClick={() => save('compare.csv', new Blob([csvOf(c)], { type: 'text/csv' }))}
+              onClick={() => save('compare.csv', new Blob([csvOf(all)], { type: 'text/csv' }))}
             >
               Download CSV
             </button>
@@ -230,7 +234,7 @@ function Curves({ rows, metric = metrics[0], lit, light }: CurvesProps) {
   const epochs = Math.max(0, ...rows.map((r) => r.run.epochs?.at(-1)?.epoch ?? 0))
   const drawn = rows.toReversed() // draw the best run last, so that it is on top
   const lines = drawn.map(({ run, color }) => ({
-    label: nicknameOf(run),
+    label: run.id,
     points: pointsOf(run, key, epochs),
     color: color ?? '--dim',
     faint: !color,

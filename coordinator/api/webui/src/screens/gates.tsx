@@ -7,6 +7,10 @@ function resultOf(g: Gate): string {
   return g.pass ? 'passed' : 'failed'
 }
 
+function detailsOf(g: Gate): string | undefined {
+  return g.skipped ? g.summary : [g.text, g.advice].filter(Boolean).join('; ')
+}
+
 // GateTable shows the result of each gate, with the details and the advice that other screens omit.
 export function GateTable({ gates }: { gates: Gate[] }) {
   return (
@@ -18,7 +22,7 @@ export function GateTable({ gates }: { gates: Gate[] }) {
       columns={[
         { head: 'Gate', cell: (g) => <code>{g.name}</code> },
         { head: 'Result', cell: (g) => <State of={resultOf(g)} /> },
-        { head: 'Details', cell: (g) => <span class="gate-details">{g.skipped ? g.summary : g.text}</span> },
+        { head: 'Details', cell: (g) => <span class="gate-details">{detailsOf(g)}</span> },
       ]}
     />
   )

@@ -17,14 +17,18 @@ export function Histories({ of: h }: { of: VersionView['histories'] }) {
       ) : (
         <p>Students' histories have only the recorded attempts.</p>
       )}
-      {h.waiting && <p class="note wait">Newer data is not served, because {h.waiting}.</p>}
+      <WaitingData of={h} />
     </>
   )
 }
 
-// ServedHistories loads the status that Histories shows. It does not follow changes, because a screen may
+function WaitingData({ of: h }: { of: VersionView['histories'] }) {
+  return h?.waiting ? <p class="note wait">Newer data is not served, because {h.waiting}.</p> : null
+}
+
+// ServedHistories warns if a serving version's newer data is waiting. It does not follow changes, because a screen may
 // have more models than the browser has connections.
 export function ServedHistories({ model, version }: { model: string; version: number }) {
   const loaded = useOnce<VersionView>(path('models', model, 'versions', version))
-  return <Histories of={loaded.value?.histories} />
+  return <WaitingData of={loaded.value?.histories} />
 }

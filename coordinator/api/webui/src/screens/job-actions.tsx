@@ -17,7 +17,7 @@ export function JobActions({ job }: { job: Job }) {
       />
     )
   }
-  return job.status === 'done' ? null : <Retry job={job.id} />
+  return job.retryable ? <Retry job={job.id} /> : null
 }
 
 export function Retry({ job }: { job: string }) {

@@ -3,7 +3,6 @@ import { decimal, plural } from '../lib/format'
 import { useLive } from '../lib/live'
 import type { EpochMeasure, Job, JobMetrics, StageMetrics } from '../lib/types'
 import { Curve } from '../ui/curve'
-import { Hint, Loaded } from '../ui/hint'
 
 // nameOf returns the display name of a training run.
 export function nameOf(s: StageMetrics): string {
@@ -12,54 +11,39 @@ export function nameOf(s: StageMetrics): string {
   return s.stage
 }
 
-// TrainingCurves draws the curves of a job's training runs, and updates them as epochs finish.
+// TrainingCurves draws the curves of a job's training runs, and updates them as epochs finish. It renders nothing
+// until a run has finished an epoch.
 export function TrainingCurves({ job }: { job: Job }) {
   const metrics = useLive<JobMetrics>(`/v1/jobs/${encodeURIComponent(job.id)}/metrics`, '10s')
   const [chosen, setChosen] = useState('')
+  if (metrics.error) return <p class="fault">{metrics.error.message}</p>
+  const stages = metrics.value?.stages.filter((s) => s.epochs.length > 0) ?? []
+  const own = stages.find((s) => s.kind === 'train' && !s.of)
+  const shown = stages.find((s) => s.stage === chosen) ?? own ?? stages.at(-1)
+  if (!shown) return null
   return (
-    <Loaded live={metrics}>
-      {({ stages }) => {
-        const shown = stages.find((s) => s.stage === chosen) ?? defaultOf(stages)
-        if (!shown) return <Hint title="No training curves">This job has no training stage.</Hint>
-        return (
-          <>
-            {stages.length > 1 && (
-              <label class="inline">
-                Training run
-                <select value={shown.stage} onChange={(e) => setChosen(e.currentTarget.value)}>
-                  {stages.map((s) => (
-                    <option key={s.stage} value={s.stage}>
-                      {nameOf(s)}
-                    </option>
-                  ))}
-                </select>
-              </label>
-            )}
-            <Epochs of={shown} />
-          </>
-        )
-      }}
-    </Loaded>
+    <section>
+      <div class="title">
+        <h2>Training</h2>
+        {stages.length > 1 && (
+          <label class="inline actions">
+            Training run
+            <select value={shown.stage} onChange={(e) => setChosen(e.currentTarget.value)}>
+              {stages.map((s) => (
+                <option key={s.stage} value={s.stage}>
+                  {nameOf(s)}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
+      </div>
+      <Epochs of={shown} />
+    </section>
   )
 }
 
-// defaultOf returns the job's main training run. Until that run has an epoch, it returns the newest run with
-// epochs.
-function defaultOf(stages: StageMetrics[]): StageMetrics | undefined {
-  const own = stages.find((s) => s.kind === 'train' && !s.of)
-  if (own && own.epochs.length > 0) return own
-  return stages.findLast((s) => s.epochs.length > 0) ?? own ?? stages[0]
-}
-
 function Epochs({ of: s }: { of: StageMetrics }) {
-  if (s.epochs.length === 0) {
-    return (
-      <p class="dim">
-        {s.status === 'running' ? 'The first epoch is in progress.' : `Training status: ${s.status}.`} Curves
-        appear after the first epoch.
-      </p>
-    )
-  }
   const x = s.epochs.map((e) => e.epoch)
   const of = (key: EpochMeasure) => s.epochs.map((e) => e[key] ?? null)
   const best = s.epochs.find((e) => e.epoch === s.best_epoch)
@@ -77,23 +61,25 @@ function Epochs({ of: s }: { of: StageMetrics }) {
         {s.length === 'auto' && <span>the number of epochs is chosen by validation loss</span>}
         {s.reused && <span>reused from {s.reused}</span>}
       </p>
+      <div class="live">
       <Curve
         title="Validation AUC"
         yLabel="AUC"
         x={x}
         lines={[{ label: 'AUC', points: of('valid_auc') }]}
-        height={200}
+        height={170}
       />
       <Curve
         title="Loss"
         yLabel="Log loss"
         x={x}
-        height={200}
+        height={170}
         lines={[
           { label: 'Training', points: of('loss'), color: '--line-2' },
           { label: 'Validation', points: of('valid_loss'), color: '--line-1' },
         ]}
       />
+      </div>
     </>
   )
 }

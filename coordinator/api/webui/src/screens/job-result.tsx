@@ -37,11 +37,10 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
   return (
     <section>
       <div class="title">
-        <h2>Test results on held-out answers</h2>
+        <h2 title="A student’s first answer is not predicted, because there is no history before it.">Test results on held-out answers</h2>
         <span class="actions">{operator && <Act run={savePredictions}>Download predictions</Act>}</span>
       </div>
       <MeasureTable caption="Metrics on held-out answers" rows={rows.filter((row) => row.of)} />
-      <p class="dim">A student’s first answer is not predicted, because there is no history before it.</p>
       {r.evaluation && <OverlapNote of={r.evaluation} />}
       <Facts of={r} />
     </section>
@@ -93,7 +92,7 @@ export function Groups({ result: r }: { result: JobResult }) {
 // TestedSkills shows the model's test metrics for each skill.
 export function TestedSkills({ report }: { report: JobReport }) {
   const { skills, skills_left_out: leftOut } = report
-  if (!skills) return null
+  if (!skills?.length) return null
   const nameOf = namerOf(report.skill_names)
   const column = (
     head: string,

@@ -7,45 +7,26 @@ import { Detail, Name } from '../ui/clamp'
 import { look, State } from '../ui/state'
 import { Table } from '../ui/table'
 
-// Stages lists a job's stages with their details.
+// Stages shows a job's timeline, with one line for each stage.
 export function Stages({ job }: { job: Job }) {
   const now = useNow(1_000)
   const stages = job.stages ?? []
   const place = timelineOf(stages, now)
   return (
-    <section>
+    <section class="stages">
       <h2>Stages</h2>
       <Table
         caption="Stages"
         id={(s) => s.name}
         rows={stages}
         columns={[
-          { head: 'State', cell: (s) => <State of={s.status} /> },
-          {
-            head: 'Stage',
-            main: true,
-            cell: (s) => (
-              <>
-                <Name of={s.name} />
-                <Detail>{describeStage(s)}</Detail>
-                <Detail>
-                  <Why stage={s} job={job} />
-                </Detail>
-              </>
-            ),
-          },
-          {
-            head: 'Timeline',
-            cell: (s) => (s.started_ms ? <StageBar stage={s} span={place(s)} now={now} /> : '–'),
-          },
+          { head: 'Stage', main: true, cell: (s) => <span title={describePlace(s)}><Name of={s.name} /></span> },
+          { head: 'State', cell: (s) => <State of={s.status} text={s.reused ? 'reused' : s.status} /> },
+          { head: 'Timeline', cell: (s) => s.started_ms > 0 && <StageBar stage={s} span={place(s)} /> },
+          { head: 'Time', num: true, cell: (s) => s.started_ms > 0 && duration((s.ended_ms || now) - s.started_ms) },
+          { head: 'Details', wide: true, cell: (s) => <Detail><Details stage={s} job={job} /></Detail> },
         ]}
       />
-      {stages.some((s) => isEstimate(s.usage)) && (
-        <p class="dim">
-          ~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not
-          reported its usage.
-        </p>
-      )}
       {(job.stages_left_out ?? 0) > 0 && (
         <p class="dim">
           {plural(job.stages_left_out ?? 0, 'more stage')}:{' '}
@@ -56,53 +37,44 @@ export function Stages({ job }: { job: Job }) {
   )
 }
 
-// StageBar shows when a stage ran, above its duration, CPU time and peak memory.
-function StageBar({ stage: s, span, now }: { stage: Stage; span: Span; now: number }) {
+// StageBar shows when a stage ran.
+function StageBar({ stage: s, span }: { stage: Stage; span: Span }) {
   const [tone] = look(s.status)
   return (
-    <div class="timeline">
-      <div class="track" aria-hidden="true">
-        <span class={tone} style={{ '--start': `${span.left}%`, width: `${span.width}%` }} />
-      </div>
-      <span>{duration((s.ended_ms || now) - s.started_ms)}</span>
-      <small>{describeUsage(s.usage)}</small>
+    <div class="timeline track" aria-hidden="true">
+      <span class={tone} style={{ '--start': `${span.left}%`, width: `${span.width}%` }} />
     </div>
   )
 }
 
-// More workers than this are only counted.
-const maxNamedWorkers = 3
-
-// describeStage names a stage's dependencies and workers, and counts its parts and retries.
-function describeStage(s: Stage): string {
-  const tasks = s.task_list ?? []
-  const workers = s.workers ?? []
-  const where = workers.length > maxNamedWorkers ? plural(workers.length, 'worker') : workers.join(', ')
-  const attempts = tasks.reduce((sum, t) => sum + t.attempt, 0)
-  const parts = Object.values(s.parts ?? {}).reduce((sum, n) => sum + n, 0)
-  const facts = [
-    s.after?.length && `after ${s.after.join(', ')}`,
-    where && `on ${where}`,
-    parts > 0 && `${s.parts?.done ?? 0} of ${parts} done`,
-    tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
-  ]
+// describePlace names a stage's dependencies and workers.
+function describePlace(s: Stage): string {
+  const facts = [s.after?.length && `after ${s.after.join(', ')}`, s.workers?.length && `on ${s.workers.join(', ')}`]
   return facts.filter(Boolean).join(' · ')
 }
 
-// Why shows a stage's progress, its error, or the reason why it did not run.
-function Why({ stage: s, job }: { stage: Stage; job: Job }) {
+const estimate = '~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not reported its usage.'
+
+// Details shows a stage's progress, its error, the reason why it did not run, or else what it has used.
+function Details({ stage: s, job }: { stage: Stage; job: Job }) {
   if (s.reused) {
     const from = s.reused.split('/')[0] ?? ''
     return (
       <>
-        reused from <a href={link(['jobs', from])}>{s.reused}</a>: its inputs have not changed
+        from <a href={link(['jobs', from])}>{from}</a>
       </>
     )
   }
-  if (s.status === 'stopped' && s.reason === job.reason) return null // the top of the screen has this reason
+  const tasks = s.task_list ?? []
+  const attempts = tasks.reduce((sum, t) => sum + t.attempt, 0)
   const progress = job.progress?.find((p) => p.task.startsWith(`${job.id}/${s.name}/`))
-  const error = s.task_list?.find((t) => t.error)?.error
-  return <>{s.reason || error || progress?.message}</>
+  const reason = s.reason || tasks.find((t) => t.error)?.error || progress?.message
+  const facts = [
+    s.parts?.done && `${plural(s.parts.done, s.kind === 'tune' ? 'trial' : 'part')} ended`,
+    tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
+    reason && !job.reason.endsWith(reason) ? reason : describeUsage(s.usage), // the top of the screen has the job's reason
+  ]
+  return <span title={isEstimate(s.usage) ? estimate : undefined}>{facts.filter(Boolean).join(' · ')}</span>
 }
 
 // Members lists the workers of a training run.
@@ -111,9 +83,7 @@ export function Members({ training: t }: { training: Training }) {
   return (
     <section>
       <h2>Training workers</h2>
-      {members.length === 0 ? (
-        <p class="dim">No workers are training.</p>
-      ) : (
+      {members.length > 0 && (
         <Table
           caption={`Workers in stage ${t.stage}`}
           id={(m) => m.task}

@@ -5,11 +5,12 @@ import { epochOf, warningsOf } from '../lib/jobs'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
-import { Clamp, Detail, Name } from '../ui/clamp'
+import { Clamp, Detail } from '../ui/clamp'
 import { DateTime } from '../ui/date-time'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { JobActions } from './job-actions'
+import { JobName } from './job-name'
 import { Star } from './marks'
 
 // JobTable lists jobs, and lets the user select jobs to compare.
@@ -61,12 +62,7 @@ export function JobTable({ jobs }: { jobs: Job[] }) {
               <>
                 <div class="name-line">
                   <Star run={j} />
-                  <div class="job-names">
-                    <Name of={j.id} href={link(['jobs', j.id])} />{' '}
-                    <span class="nickname">
-                      <Clamp>{j.nickname}</Clamp>
-                    </span>
-                  </div>
+                  <JobName id={j.id} nickname={j.nickname} />
                 </div>
                 <Detail>{standing(j)}</Detail>
                 {j.marks?.note && (
@@ -77,7 +73,7 @@ export function JobTable({ jobs }: { jobs: Job[] }) {
               </>
             ),
           },
-          { head: 'Test AUC', num: true, cell: (j) => decimal(j.result.test?.auc) },
+          { head: 'Test AUC', num: true, cell: (j) => decimal(j.test_auc) },
           { head: 'Submitted', num: true, cell: (j) => <DateTime ms={j.submitted_ms} /> },
           {
             head: 'Run time',
@@ -111,6 +107,7 @@ export function standing(j: Job): string {
   const parts: string[] = []
   if (j.status === 'running' && j.epochs) parts.push(epochOf(j))
   if (j.status === 'running' && j.valid_auc) parts.push(`validation AUC ${decimal(j.valid_auc)}`)
-  if (j.reason) parts.push(startWithGates(j.reason))
+  const reason = j.reason ? startWithGates(j.reason) : j.result_note
+  if (reason) parts.push(reason)
   return [...parts, ...warningsOf(j)].join(' · ')
 }

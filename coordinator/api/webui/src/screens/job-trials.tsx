@@ -3,7 +3,7 @@ import { sortableOf, textOf } from '../lib/compare'
 import { decimal, duration, percent } from '../lib/format'
 import { useLive } from '../lib/live'
 import { sortRows } from '../lib/sort'
-import { paramLabel, searchedKeys, type Trial } from '../lib/trials'
+import { paramLabel, searchedKeys, stateOf, type Trial } from '../lib/trials'
 import type { Status } from '../lib/types'
 import { Detail } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
@@ -79,11 +79,11 @@ function columnsOf({ table = [], importance }: Study): Column<Trial>[] {
       head: 'State',
       cell: (t) => (
         <>
-          <State of={t.status} />
+          <State of={stateOf(t)} />
           {t.reason && <Detail>{t.reason}</Detail>}
         </>
       ),
-      sort: (t) => t.status,
+      sort: stateOf,
     },
   ]
 }

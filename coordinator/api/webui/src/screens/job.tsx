@@ -89,7 +89,7 @@ function Head({ job: j }: { job: Job }) {
       </p>
       {j.reason && <p class={j.status === 'failed' ? 'fault' : 'note'}>{j.reason}</p>}
       <Warnings job={j} />
-      {r.skipped && <p class="note">Training was skipped: {r.skipped}</p>}
+      <ResultNote job={j} />
       {r.starter && j.status === 'done' && !r.promoted && (
         <p class="note">
           This run left the starter model{' '}
@@ -99,16 +99,27 @@ function Head({ job: j }: { job: Job }) {
           in production.
         </p>
       )}
-      {r.promoted === false && r.model && r.version && (
-        <p class="note wait">
-          <a href={link(['models', r.model, r.version])}>
-            {r.model}@{r.version}
-          </a>{' '}
-          was not promoted: {r.why}
-        </p>
-      )}
       {j.marks?.note && <p class="note">{j.marks.note}</p>}
     </>
+  )
+}
+
+// ResultNote says why a job has trained no model or has not promoted its version, and links to the version.
+function ResultNote({ job: { result_note: note, result: r } }: { job: Job }) {
+  if (!note) return null
+  return (
+    <p class={r.skipped ? 'note' : 'note wait'}>
+      {r.model && r.version && (
+        <>
+          {r.skipped && 'This run kept '}
+          <a href={link(['models', r.model, r.version])}>
+            {r.model}@{r.version}
+          </a>
+          {' · '}
+        </>
+      )}
+      {note}
+    </p>
   )
 }
 
@@ -116,25 +127,26 @@ function Overview({ job }: { job: Job }) {
   // The report changes only when a stage ends, so it is reloaded only then.
   const ended = (job.stages ?? []).filter((s) => s.ended_ms).length
   const report = useOnce<JobReport>(path('jobs', job.id, 'report'), ended)
+  // The results of a run that skipped its training belong to an earlier job.
+  const hasTrained = hasTraining(job) && !job.result.skipped
+  const isTraining = job.training && !job.ended_ms
   return (
     <>
-      <Result job={job} />
-      <MasteryTarget result={job.result} />
+      {!job.result.skipped && <Result job={job} />}
       {job.kind === 'features' && <JobFeatures result={job.result} />}
+      {hasTrained && <TrainingCurves job={job} />}
       <Stages job={job} />
-      {job.training && !job.ended_ms && <Members training={job.training} />}
-      {hasTraining(job) && (
-        <section>
-          <h2>Training</h2>
-          <TrainingCurves job={job} />
-        </section>
-      )}
+      {job.training && (isTraining || job.training.losses > 0) && <Members training={job.training} />}
       <JobData job={job} checks={report.value?.checks} />
       {report.error && report.error.code !== 'not_found' && <p class="fault">{report.error.message}</p>}
-      {report.value && <TestedSkills report={report.value} />}
-      <StudentGroupTables groups={job.result.student_groups} />
-      <Groups result={job.result} />
-      {job.training && job.ended_ms > 0 && <Members training={job.training} />}
+      {!job.result.skipped && (
+        <>
+          <MasteryTarget result={job.result} />
+          {report.value && <TestedSkills report={report.value} />}
+          <StudentGroupTables groups={job.result.student_groups} />
+          <Groups result={job.result} />
+        </>
+      )}
     </>
   )
 }

@@ -32,9 +32,7 @@ export function Jobs({ route: { query } }: { route: Route }) {
       <Loaded live={shown.current}>
         {(jobs) => {
           if (jobs.length === 0 && unfiltered && answer.value) return <NoJobYet />
-          const found = runningFirst(jobs, open).filter(
-            (j) => query.get('kind') === 'all' || j.kind !== 'serve',
-          )
+          const found = runningFirst(jobs, open)
           const from = (before: string) => link(['jobs'], { ...Object.fromEntries(query), before })
           return (
             <>
@@ -118,7 +116,7 @@ function Filter({ query }: { query: URLSearchParams }) {
       </label>
       {[
         ['starred', 'true', 'Starred'],
-        ['kind', 'all', 'Include serving replicas'],
+        ['kind', 'all', 'Include replicas and benchmarks'],
       ].map(([name = '', value = '', label]) => (
         <label key={name} class="check">
           <input

@@ -13,18 +13,11 @@ export function outcomeOf(m: MasteryResult): { state: string; text: string } {
 // MasteryTarget shows how many correct answers the status "learned" promises, and how many the test found.
 export function MasteryTarget({ result, of }: { result: JobResult; of?: string }) {
   const m = result.mastered
-  if (!m && !(result.test && result.kind === 'rekt')) return null
+  if (!m) return null
   return (
     <section>
       <h2>Mastery target{of && ` of ${of}`}</h2>
-      {m ? (
-        <Figures of={m} />
-      ) : (
-        <p class="dim">
-          The job file sets no target, so the status “learned” was not tested. To set a target, add{' '}
-          <code>{'mastered: {right: 0.85}'}</code>.
-        </p>
-      )}
+      <Figures of={m} />
     </section>
   )
 }

@@ -147,7 +147,7 @@ function ModelScreen({ name }: { name: string }) {
                 main: true,
                 cell: (v) => <VersionLink model={m.name} version={v.version} />,
               },
-              { head: 'Stage', cell: (v) => <State of={v.stage} /> },
+              { head: 'Stage', cell: (v) => <State of={v.stage} text={describeStage(m, v)} /> },
               { head: 'AUC', num: true, cell: (v) => (v.starter ? 'starter' : decimal(v.auc)) },
               {
                 head: 'Registered',
@@ -192,6 +192,10 @@ function ModelScreen({ name }: { name: string }) {
       )}
     </Loaded>
   )
+}
+
+function describeStage(m: ModelView, v: Version): string {
+  return m.rollbacks?.some((r) => r.version === v.version) ? `${v.stage}, rolled back` : v.stage
 }
 
 function ProductionTarget({ version: v }: { version: Version | undefined }) {

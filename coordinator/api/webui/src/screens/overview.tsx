@@ -44,10 +44,7 @@ export function OverviewScreen({ route }: { route: Route }) {
                   </span>
                 </div>
                 <Loaded live={jobs}>
-                  {(newest) => {
-                    const shown = runningFirst(newest, o.open).filter((j) => j.kind !== 'serve')
-                    return <JobTable jobs={shown.slice(0, newestJobs)} />
-                  }}
+                  {(newest) => <JobTable jobs={runningFirst(newest, o.open).slice(0, newestJobs)} />}
                 </Loaded>
               </section>
             </>

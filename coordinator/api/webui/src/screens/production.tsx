@@ -3,12 +3,11 @@ import type { ProductionModel } from '../lib/findings'
 import { count, decimal } from '../lib/format'
 import { useNow, useOnce } from '../lib/live'
 import { link } from '../lib/route'
-import type { LiveReport } from '../lib/types'
+import type { Deployment, LiveReport } from '../lib/types'
 import { Clamp } from '../ui/clamp'
 import { State } from '../ui/state'
 import { LiveCurve } from './live-answers'
 import { RetrainAdvice } from './retrain-advice'
-import { Answering } from './serving'
 
 // Production shows each production model and its live performance over the last 28 days.
 export function Production({ models }: { models: ProductionModel[] }) {
@@ -75,29 +74,60 @@ function One({ model: m }: { model: ProductionModel }) {
         </p>
       )}
       {m.production ? <RetrainAdvice model={m.name} version={m.production} /> : null}
-
-      <dl class="tiles">
-        <div>
-          <dt>Live AUC (last 28 days)</dt>
-          <dd>{decimal(live?.auc, 3)}</dd>
-        </div>
-        <div>
-          <dt>Test AUC</dt>
-          <dd>{decimal(m.auc, 3)}</dd>
-        </div>
-        <div>
-          <dt>Live calibration error</dt>
-          <dd>{decimal(live?.calibration_error, 3)}</dd>
-        </div>
-        <div>
-          <dt>Answers (last 28 days)</dt>
-          <dd>{live ? count(live.answers) : '–'}</dd>
-        </div>
-      </dl>
-      {live?.answers === 0 && (
-        <small class="dim">Live figures appear an hour after the first student answers arrive.</small>
-      )}
+      <Figures model={m} live={live} />
     </section>
+  )
+}
+
+// Answering says which versions serve the students, and warns if another version is in production.
+function Answering({
+  deployment: d,
+  production,
+}: {
+  deployment: Deployment
+  production: number | undefined
+}) {
+  const routes = (d.routes ?? []).filter((r) => r.percent > 0).sort((a, b) => b.percent - a.percent)
+  const [first, ...others] = routes
+  if (!first) return <>Not serving yet: the first replicas are starting.</>
+  const share = first.percent === 100 ? 'all students' : `${first.percent} % of students`
+  return (
+    <>
+      <strong>
+        Version {first.version} serves {share}
+      </strong>
+      {others.map((r) => `; version ${r.version} serves ${r.percent} %`)}.{' '}
+      {production !== undefined && production !== first.version && (
+        <strong>
+          {production ? `Version ${production} is in production.` : 'No version is in production.'}
+        </strong>
+      )}
+      {d.default && ' This is the default model.'}
+    </>
+  )
+}
+
+// Figures shows the figures that are known. The live report lags by up to an hour, so until it has answers, the
+// gateways' count shows that answers arrive.
+function Figures({ model: m, live }: { model: ProductionModel; live: LiveReport | undefined }) {
+  const recent = (m.deployment?.versions ?? []).reduce((sum, v) => sum + (v.live?.answers ?? 0), 0)
+  const tiles = Object.entries({
+    'Live AUC (last 28 days)': live?.auc !== undefined && decimal(live.auc, 3),
+    'Test AUC': m.auc && decimal(m.auc, 3),
+    'Live calibration error': live?.calibration_error !== undefined && decimal(live.calibration_error, 3),
+    'Answers (last 28 days)': live?.answers && count(live.answers),
+    'Recent answers': !live?.answers && recent && count(recent),
+  }).filter(([, value]) => value)
+  if (tiles.length === 0) return null
+  return (
+    <dl class="tiles">
+      {tiles.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
   )
 }
 

@@ -1,9 +1,11 @@
-import { duration, moment } from '../lib/format'
+import { decimal, duration, moment } from '../lib/format'
+import { hasTraining } from '../lib/jobs'
 import { link } from '../lib/route'
 import type { Job, Stage } from '../lib/types'
 import { Hint } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 import { look } from '../ui/state'
+import { VersionLink } from './models'
 
 // stagesOf returns the top-level stage names of all runs, in order of first appearance. Runs are passed
 // newest first.
@@ -18,7 +20,7 @@ function lengthOf(run: Job): number {
   return (run.ended_ms || Date.now()) - run.submitted_ms
 }
 
-// RunGrid shows one column per run, with the newest on the right, and one row per stage.
+// RunGrid shows one column per run, with the newest on the right, and its results above one row per stage.
 export function RunGrid({ runs }: { runs: Job[] }) {
   if (runs.length === 0) return <Hint title="No runs yet">The first run appears here when it starts.</Hint>
   const timeOf = (run: Job) => run.at_ms ?? run.submitted_ms
@@ -44,6 +46,7 @@ export function RunGrid({ runs }: { runs: Job[] }) {
             </tr>
           </thead>
           <tbody>
+            {runs.some(hasTraining) && <ResultRows runs={columns} />}
             <tr>
               <th scope="row">Duration</th>
               {columns.map((run) => (
@@ -71,6 +74,40 @@ export function RunGrid({ runs }: { runs: Job[] }) {
       </Scroll>
       {reused && <p class="dim">≡ reused: the stage’s inputs had not changed</p>}
     </>
+  )
+}
+
+// ResultRows shows the test AUC and the version of each run that has trained a model.
+function ResultRows({ runs }: { runs: Job[] }) {
+  return (
+    <>
+      <tr class="results">
+        <th scope="row">Test AUC</th>
+        {runs.map((run) => (
+          <td key={run.id} title={run.result_note}>
+            {run.result.skipped ? <span class="dim">skipped</span> : run.test_auc && decimal(run.test_auc, 3)}
+          </td>
+        ))}
+      </tr>
+      {runs.some((run) => run.result.version) && (
+        <tr class="results">
+          <th scope="row">Version</th>
+          {runs.map((run) => (
+            <VersionCell key={run.id} run={run} />
+          ))}
+        </tr>
+      )}
+    </>
+  )
+}
+
+function VersionCell({ run: { result: r, result_note: note } }: { run: Job }) {
+  if (r.skipped || !r.model || !r.version) return <td />
+  return (
+    <td title={note}>
+      <VersionLink model={r.model} version={r.version} />
+      {r.promoted === false && <small class="dim">not promoted</small>}
+    </td>
   )
 }
 

@@ -19,9 +19,10 @@ import {
   type TreeRow,
   toggleInView,
 } from '../lib/run-table'
-import { Name } from '../ui/clamp'
+import { Detail, Name } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { type Column, type Sorted, Table } from '../ui/table'
+import { JobName } from './job-name'
 import { RunState } from './run-state'
 
 // attributeNames has the attributes that can be chosen as columns.
@@ -141,6 +142,7 @@ function RunName({ row: { run, depth }, query, children: state }: NameProps) {
   const open = query.getAll('open').includes(id)
   const parent = depth === 0 && !isTree(query) && !query.get('parent') && parentOf(run)
   const trials = isJob(run) ? Number(fieldValue(run, 'params.tune.trials') ?? 0) : 0
+  const note = isJob(run) && fieldValue(run, 'tags.cohort.result_note')
   return (
     <div class="run-name" style={{ '--depth': depth }}>
       <input
@@ -161,11 +163,15 @@ function RunName({ row: { run, depth }, query, children: state }: NameProps) {
       )}
       <span>
         {depth > 0 && <span class="unseen">Level {depth + 1}: </span>}
-        <a class="run-link" href={runLink(run)}>
-          <Name of={name} />
-        </a>{' '}
+        {isJob(run) ? (
+          <JobName id={id} nickname={name} />
+        ) : (
+          <a class="run-link" href={runLink(run)}>
+            <Name of={name} />
+          </a>
+        )}{' '}
+        {note && <Detail>{note}</Detail>}
         <small>
-          {isJob(run) && <span class="dim">{fieldValue(run, 'tags.cohort.name')} </span>}
           {children && (
             <a href={changedLink(query, { parent: [id], page: [], open: [], filter: [], running: [] })}>
               {plural(children, 'child run')}

@@ -23,7 +23,7 @@ function LastHour({ history: h }: { history: TrafficHistory }) {
     .map((m) => `${splitLabel(m.routes)} at ${clockTime(m.time_ms)}`)
   return (
     <>
-      <h3>
+      <h3 title="Requests to all coordinators that reach the leader, except for batches. The history restarts with each new leader.">
         {isWholeHour ? 'Last hour' : `Since ${clockTime(h.since_ms)}`}: {plural(requests, 'request')},{' '}
         {plural(errors, 'error')}
       </h3>
@@ -34,15 +34,11 @@ function LastHour({ history: h }: { history: TrafficHistory }) {
         </p>
       )}
       {requests > 0 && <TrafficCharts history={h} />}
-      {moves.length > 0 && (
+      {moves.length > 1 && (
         <p>
           Rollout steps{requests > 0 && ' (dashed lines)'}: {moves.join(' → ')}
         </p>
       )}
-      <p class="dim">
-        Requests are counted on all coordinators that reach the leader, except for batches.
-        {!isWholeHour && ' The history covers up to an hour, and restarts with each new leader.'}
-      </p>
     </>
   )
 }

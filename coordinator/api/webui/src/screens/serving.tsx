@@ -72,6 +72,9 @@ function Idle({ models }: { models: Model[] }) {
   )
 }
 
+const recentRequests = 'Over the last 10 seconds'
+const recentAnswers = 'Over the last 5 minutes, and at most 1,000 answers'
+
 function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefined }) {
   const now = useNow()
   const operator = useMay('operator')
@@ -83,18 +86,13 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
         <h2>
           <a href={link(['models', d.model])}>{d.model}</a>
         </h2>
-        <State of={d.status} />
+        <span title={describeMove(d, now)}>
+          <State of={d.status} />
+        </span>
+        {d.default && <span class="dim">default model</span>}
         {operator && <DeployActions deployment={d} versions={of?.versions ?? 0} />}
       </div>
-      <p class="serving-now">
-        <Answering deployment={d} production={of?.production} />
-      </p>
-      <p class="dim">
-        {d.reason && `${d.reason}; `}traffic last moved {fromNow(d.moved_ms, now)}
-        {d.next && d.auto && d.spec.strategy === 'canary'
-          ? `; each step is watched for ${duration(parseDuration(d.spec.hold))}`
-          : ''}
-      </p>
+      {d.reason && d.status !== 'live' && <p class="note">{d.reason}</p>}
       {base && <ServedHistories model={d.model} version={base.version} />}
       <Scroll label={`Versions of ${d.model}`}>
         <Table
@@ -109,7 +107,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
               cell: (v) => (
                 <>
                   <VersionLink model={d.model} version={v.version} />
-                  <Detail>{v.version === of?.production ? 'in production' : v.reason}</Detail>
+                  <Detail>{v.reason || (v.version === of?.production && 'in production')}</Detail>
                 </>
               ),
             },
@@ -118,65 +116,48 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
               cell: (v) => <Bar share={v.percent / 100} label={`${v.percent} %`} tone="good" />,
             },
             { head: 'Replicas', num: true, cell: (v) => `${v.ready} of ${v.wanted}` },
-            { head: 'Requests/s', num: true, cell: (v) => rate(v.live, now) },
-            { head: 'Errors', num: true, cell: (v) => errors(v.live) },
+            { head: 'Requests/s', tip: recentRequests, num: true, cell: (v) => rate(v.live, now) },
+            { head: 'Errors', tip: recentRequests, num: true, cell: (v) => errors(v.live) },
             {
               head: 'p99 latency',
+              tip: recentRequests,
               num: true,
               cell: (v) => (v.live?.p99_ms ? `${v.live.p99_ms.toFixed(1)} ms` : '–'),
             },
             ...(versions.some((v) => v.live?.auc !== undefined)
               ? [
                   {
-                    head: 'AUC (last 5 min)',
+                    head: 'AUC',
+ tip: recentAnswers,
                     num: true,
                     cell: (v: DeployedVersion) => decimal(v.live?.auc, 3),
                   },
                 ]
               : []),
-            { head: 'Bias (last 5 min)', num: true, cell: (v) => calibration(v.live) },
-            { head: 'Answers (last 5 min)', num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
+            { head: 'Bias', tip: `The difference between the mean prediction and the fraction of correct answers. ${recentAnswers}`, num: true, cell: (v) => calibration(v.live) },
+            { head: 'Answers', tip: recentAnswers, num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
           ]}
         />
       </Scroll>
       {d.routes?.some((r) => r.percent > 0) && <Traffic model={d.model} />}
       {versions.every((v) => !v.live) && (
         <Hint title="No recent requests" command={predictionCommand(d.model)}>
-          The table's requests, errors and latency cover the last 10 seconds. To get a prediction without
-          recording an answer, run:
+          To get a prediction without recording an answer, run:
         </Hint>
       )}
     </section>
   )
 }
 
-// Answering says which versions serve the students, and which version is in production.
-export function Answering({
-  deployment: d,
-  production,
-}: {
-  deployment: Deployment
-  production: number | undefined
-}) {
-  const routes = (d.routes ?? []).filter((r) => r.percent > 0).sort((a, b) => b.percent - a.percent)
-  const [first, ...others] = routes
-  if (!first) return <>Not serving yet: the first replicas are starting.</>
-  const share = first.percent === 100 ? 'all students' : `${first.percent} % of students`
-  return (
-    <>
-      <strong>
-        Version {first.version} serves {share}
-      </strong>
-      {production === first.version && ' and is in production'}
-      {others.map((r) => `; version ${r.version} serves ${r.percent} %`)}.{' '}
-      {production !== undefined && production !== first.version && (
-        <strong>
-          {production ? `Version ${production} is in production.` : 'No version is in production.'}
-        </strong>
-      )}
-      {d.default && ' This is the default model.'}
-    </>
-  )
+// describeMove says why and when a deployment's traffic last moved.
+function describeMove(d: Deployment, now: number): string {
+  const isWatched = d.next && d.auto && d.spec.strategy === 'canary'
+  const facts = [
+    d.reason,
+    `traffic last moved ${fromNow(d.moved_ms, now)}`,
+    isWatched && `each step is watched for ${duration(parseDuration(d.spec.hold))}`,
+  ]
+  return facts.filter(Boolean).join('; ')
 }
 
 function rate(live: LiveStats | undefined, now: number): string {

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { count, decimal, percent, plural, signed } from '../lib/format'
 import type { SkillMeasures } from '../lib/types'
-import { Table } from '../ui/table'
+import { type Column, Table } from '../ui/table'
 
 const few = 12 // number of skills shown before the table is expanded
 
@@ -35,15 +35,23 @@ export function sortSkills<T extends SkillMeasures>(skills: T[], text: string, o
     .sort((a, b) => rank(a) - rank(b) || byName.compare(a.skill, b.skill))
 }
 
+function rivalColumns(rival: string): Column<SkillMeasures>[] {
+  return [
+    { head: rival, num: true, wide: true, cell: (s) => decimal(s.auc?.baseline, 3) },
+    { head: 'Difference', num: true, cell: (s) => signed(gainOf(s)) },
+  ]
+}
+
 interface Props {
   skills: SkillMeasures[]
   leftOut: number
-  names: [candidate: string, baseline: string]
+  name: string
+  rival: string | undefined // absent for the per-skill mean, whose AUC within a skill is always 0.5
   nameOf: (skill: string) => string
 }
 
-// SkillTable shows how well both models predict the answers to each skill.
-export function SkillTable({ skills, leftOut, names, nameOf }: Props) {
+// SkillTable shows how well a version, and the version that it was compared with, predict the answers to each skill.
+export function SkillTable({ skills, leftOut, name, rival, nameOf }: Props) {
   const [text, setText] = useState('')
   const [order, setOrder] = useState<Order>('answers')
   const [all, setAll] = useState(false)
@@ -62,7 +70,7 @@ export function SkillTable({ skills, leftOut, names, nameOf }: Props) {
           <label>
             Sort by
             <select value={order} onChange={(e) => setOrder(e.currentTarget.value as Order)}>
-              {Object.entries(orders).map(([value, label]) => (
+              {Object.entries(orders).filter(([value]) => rival || value !== 'gain').map(([value, label]) => (
                 <option key={value} value={value}>
                   {label}
                 </option>
@@ -72,16 +80,15 @@ export function SkillTable({ skills, leftOut, names, nameOf }: Props) {
         </div>
       )}
       <Table
-        caption="Both models by skill"
+        caption="AUC by skill"
         id={(s) => s.id}
         rows={shown}
         columns={[
           { head: 'Skill', main: true, cell: (s) => s.skill },
           { head: 'Predicted answers', num: true, wide: true, cell: (s) => count(s.answers) },
           { head: 'Correct', num: true, wide: true, cell: (s) => percent(s.right) },
-          { head: names[0], num: true, cell: (s) => decimal(s.auc?.candidate, 3) },
-          { head: names[1], num: true, wide: true, cell: (s) => decimal(s.auc?.baseline, 3) },
-          { head: 'Difference', num: true, cell: (s) => signed(gainOf(s)) },
+          { head: name, num: true, cell: (s) => decimal(s.auc?.candidate, 3) },
+          ...(rival ? rivalColumns(rival) : []),
         ]}
       />
       <p class="dim" role="status">

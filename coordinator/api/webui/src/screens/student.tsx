@@ -1,6 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
 import { path } from '../lib/api'
-import { attemptCommand } from '../lib/command'
 import { useOnce } from '../lib/live'
 import { latestAnswerMs, type Period, periodOf } from '../lib/period'
 import { progressOf } from '../lib/progress'
@@ -63,7 +62,7 @@ export function StudentScreen({ route }: { route: Route }) {
       {id ? (
         <One key={`${looks} ${model}`} id={id} model={model} query={route.query} setUndated={setUndated} />
       ) : (
-        <Hint title="Enter the student ID that your application sends" command={attemptCommand('ada', model)}>
+        <Hint title="Enter the student ID that your application sends">
           You can look up any student whose answers were sent to the cluster. Each lookup is recorded in the
           audit trail.
         </Hint>
@@ -101,7 +100,6 @@ function One({ id, model, query, setUndated }: OneProps) {
         s.answers === 0 ? (
           <Hint
             title={`No answers from ${id}${s.model ? ` for ${s.model.name}` : ''} yet`}
-            command={attemptCommand(id, model)}
           >
             {noAnswersMeans}
           </Hint>

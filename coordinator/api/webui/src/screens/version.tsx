@@ -67,14 +67,17 @@ export function VersionScreen({ model, version }: { model: string; version: stri
   )
 }
 
+// rivalOf names the version that an evaluation compared with. Without such a version, the baseline is the per-skill mean.
+function rivalOf(e: Evaluation): string | undefined {
+  return e.baseline && e.overlap?.compared !== 0 ? `Version ${e.baseline}` : undefined
+}
+
 function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) {
   const job = useOnce<Job>(`${path('jobs', e.job)}?stages=1`).value
   // A model that uses items is also tested without them, which is how it predicts a skill.
   const bySkill = job?.result.test_by_skill
-  const names: [string, string] = [
-    `Version ${v.version}`,
-    e.baseline && e.overlap?.compared !== 0 ? `Version ${e.baseline}` : 'Per-skill mean',
-  ]
+  const names: [string, string] = [`Version ${v.version}`, rivalOf(e) ?? 'Per-skill mean']
+  const starter = e.against_starter ? undefined : (e.baselines?.starter ?? e.starter)
   return (
     <>
       {job && <Warnings job={job} />}
@@ -90,6 +93,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
           rows={[
             { name: names[0], of: e.of },
             ...(e.logistic ? [{ name: 'Logistic regression', of: e.logistic }] : []),
+            ...(starter ? [{ name: 'Starter model', of: starter }] : []),
             ...(e.overlap?.of ? [{ name: `${names[0]}, compared students`, of: e.overlap.of }] : []),
             { name: e.overlap?.of ? `${names[1]}, compared students` : names[1], of: e.against },
             ...(bySkill ? [{ name: `${names[0]}, given only the skill`, of: bySkill }] : []),
@@ -123,7 +127,7 @@ function Curves({ version: v, job, names }: { version: VersionView; job: string;
           </div>
           <StudentGroupTables groups={student_groups} />
           {groups && <AnswerGroupTables groups={groups} title="Performance by group" of="Test answers" />}
-          {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} names={names} nameOf={nameOf} />}
+          {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} name={names[0]} rival={rivalOf(evaluation)} nameOf={nameOf} />}
         </>
       )}
     </Loaded>

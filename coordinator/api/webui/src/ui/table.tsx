@@ -7,6 +7,7 @@ export interface Column<T> {
   head: string
   id?: string // identifies the column if headers are not unique
   group?: string | undefined // a small label above the header of a sortable column
+  tip?: string // the tooltip of an unsortable column's header
   cell: (row: T) => ComponentChildren
   num?: boolean // aligned to the right
   wide?: boolean // hidden on narrow screens
@@ -58,7 +59,7 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover, mark
                 sort={presorted?.change ?? setSorted}
               />
             ) : (
-              <th key={idOf(c)} scope="col" class={kind(c)}>
+              <th key={idOf(c)} scope="col" class={kind(c)} title={c.tip}>
                 {c.head}
               </th>
             ),

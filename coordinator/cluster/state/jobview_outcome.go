@@ -1,0 +1,79 @@
+package state
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// The CLI, the web UI and MLflow all show these fields, so that no client interprets a job's result in its own way.
+
+// addOutcome sets a job's ResultNote, TestAUC and Retryable.
+func (v *View) addOutcome(j *wire.JobView) {
+	var notes []string
+	if reason := j.SkipReason(); reason != "" {
+		notes = append(notes, "training skipped: "+reason)
+	} else {
+		j.TestAUC = decodeField[wire.Measures](j.Result, "test").AUC
+	}
+	if note := v.explainUnreleased(j); note != "" {
+		notes = append(notes, note)
+	}
+	j.ResultNote = strings.Join(notes, "; ")
+	j.Retryable = v.isRetryable(&j.Job)
+}
+
+// explainUnreleased says why a job has not promoted its version. For a job that never promotes, it names the failed gates. It
+// returns "" if there is nothing to explain, or if the job's failure explains it.
+func (v *View) explainUnreleased(j *wire.JobView) string {
+	if promoted := decodeField[*bool](j.Result, "promoted"); promoted != nil {
+		why := decodeField[string](j.Result, "why")
+		if *promoted || why == "" {
+			return ""
+		}
+		return "not promoted: " + why
+	}
+	e, ok := v.Evaluation(nil, j.ID+"/"+evaluateStage)
+	version := decodeField[int](j.Result, "version")
+	if !ok || version == 0 || j.Status != wire.Done {
+		return ""
+	}
+	if failed := e.SummarizeFailedGates(); failed != "" {
+		return fmt.Sprintf("%s@%d does not pass its gates: %s", e.Model, version, failed)
+	}
+	return ""
+}
+
+// decodeField returns a field of a result. It returns the zero value if the field is absent, or if a custom stage has given it
+// another type.
+func decodeField[T any](result map[string]json.RawMessage, key string) T {
+	var value, zero T
+	if json.Unmarshal(result[key], &value) != nil {
+		return zero
+	}
+	return value
+}
+
+// isRetryable reports whether a job has ended without success, and may succeed if it runs again.
+func (v *View) isRetryable(j *wire.Job) bool {
+	hasNotSucceeded := j.Status == wire.Failed || j.Status == wire.Stopped
+	if !hasNotSucceeded || j.Role == wire.Benchmark || j.Kind == kindServe {
+		return false
+	}
+	return !slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool {
+		isTolerated := s.Kind == stagekind.Trial // a study continues without a failed trial
+		return s.Status == wire.Failed && !isTolerated && failsAgain(s)
+	})
+}
+
+// failsAgain reports whether a failed stage has rejected inputs that a retry cannot change. A user can repair a source, a
+// program or an export's destination in the meantime.
+func failsAgain(s *wire.Stage) bool {
+	readsSource := s.Kind == stagekind.Extract && s.Inputs["events"] == ""
+	isRepairable := readsSource || s.Kind == stagekind.Exec || s.Kind == stagekind.Export
+	return s.Cause == wire.CauseGate || (s.Cause == wire.CauseFatal && !isRepairable)
+}
