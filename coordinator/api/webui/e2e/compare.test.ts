@@ -194,7 +194,9 @@ test("a job is compared with a client's run", async () => {
   await post(cluster, 'runs/log-batch', { run_id: run, metrics })
   await page.goto(`${cluster.url}/#/compare?run=${run}&run=${ranked[1]?.id}&run=gone&metric=valid_auc`)
   await page
-    .getByRole('img', { name: new RegExp(`notebook: 2 values .*; ${ranked[1]?.id} ${nickname(1)}: 4 values`) })
+    .getByRole('img', {
+      name: new RegExp(`notebook: 2 values .*; ${ranked[1]?.id} ${nickname(1)}: 4 values`),
+    })
     .waitFor()
   await page.getByText('do not exist: gone').waitFor()
 })

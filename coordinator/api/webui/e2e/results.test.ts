@@ -39,7 +39,10 @@ const readJSON = (...args: string[]) => JSON.parse(cluster.run(...args, '-o', 'j
 const fetchJSON = async (path: string) => await (await fetch(cluster.url + path)).json()
 
 async function awaitEnd(id: string): Promise<string> {
-  await vi.waitUntil(async () => (await fetchJSON(`/v1/jobs/${id}`)).ended_ms, { timeout: 90_000, interval: 200 })
+  await vi.waitUntil(async () => (await fetchJSON(`/v1/jobs/${id}`)).ended_ms, {
+    timeout: 90_000,
+    interval: 200,
+  })
   return id
 }
 
@@ -119,8 +122,12 @@ test.each([
     runs: await readRow('runs?experiment=0&column=metrics.test_auc', id),
     compare: await readRow(`compare?name=${job.name}`, id),
   }
-  for (const [screen, text] of Object.entries(screens)) expect(text, screen).toContain(`${id} ${job.nickname}`)
-  for (const [view, text] of Object.entries({ ...screens, history: readLine(id, 'job', 'history', job.name) })) {
+  for (const [screen, text] of Object.entries(screens))
+    expect(text, screen).toContain(`${id} ${job.nickname}`)
+  for (const [view, text] of Object.entries({
+    ...screens,
+    history: readLine(id, 'job', 'history', job.name),
+  })) {
     expect(text, view).toContain(note)
     if (job.test_auc) expect(text, view).toContain(job.test_auc.toFixed(4))
     else expect(text, view).not.toMatch(anyAUC)
@@ -183,7 +190,8 @@ test('the results, the curves and the timeline of a job fit in two windows', asy
 })
 
 test('AUC by skill has no column for the per-skill mean', async () => {
-  const heads = () => page.getByRole('table', { name: 'AUC by skill' }).getByRole('columnheader').allInnerTexts()
+  const heads = () =>
+    page.getByRole('table', { name: 'AUC by skill' }).getByRole('columnheader').allInnerTexts()
   await show(`models/${model}/1`)
   await expect.poll(heads).toEqual(['Skill', 'Predicted answers', 'Correct', 'Version 1'])
   await show(`models/${model}/2`)

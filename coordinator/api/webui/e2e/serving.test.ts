@@ -53,7 +53,10 @@ test('the example request gets a prediction and records nothing, and the table f
 test('a canary gets its next step, and is rolled back', async () => {
   await show('serving', 'Serving')
   const shareOf = (version: number) =>
-    page.getByRole('row', { name: `${model} @${version}` }).locator('[data-head="Students"]').allInnerTexts()
+    page
+      .getByRole('row', { name: `${model} @${version}` })
+      .locator('[data-head="Students"]')
+      .allInnerTexts()
   await expect.poll(() => shareOf(1)).toEqual(['90 %'])
   await expectAccessible(page)
   await confirm('Route 50 % to @2', 'Route 50 % to @2')
@@ -84,7 +87,9 @@ test('a version shows how it has predicted live answers', async () => {
   await sendAnswers(cluster, ['bob', 'eve', 'joe'], 20)
   await show('overview', 'Overview')
   const figures = page.getByRole('region', { name: `In production: ${model}` }).getByRole('term')
-  await expect.poll(() => figures.allInnerTexts(), { timeout: 30_000 }).toEqual(['Test AUC', 'Recent answers'])
+  await expect
+    .poll(() => figures.allInnerTexts(), { timeout: 30_000 })
+    .toEqual(['Test AUC', 'Recent answers'])
   await countAnswers(cluster)
   await show(`models/${model}/1`, `${model}@1`)
   await page.getByText(/histories have the answers that .* read up to/).waitFor()

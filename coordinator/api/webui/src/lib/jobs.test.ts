@@ -7,7 +7,9 @@ const job = (id: string, status: string, more: object = {}) =>
 
 test('the coordinators look for what the address asks for', () => {
   const results = 'result=test&result=baselines&result=warnings'
-  expect(jobsPath(new URLSearchParams(), 200)).toBe(`/v1/jobs?limit=200&${results}&omit_replicas=true&omit_benchmarks=true`)
+  expect(jobsPath(new URLSearchParams(), 200)).toBe(
+    `/v1/jobs?limit=200&${results}&omit_replicas=true&omit_benchmarks=true`,
+  )
   expect(jobsPath(new URLSearchParams('name=a%26b&status=failed&time=day&kind=all&before=7'), 9)).toBe(
     `/v1/jobs?limit=9&${results}&search=a%26b&status=failed&before=7&since=24h`,
   )
@@ -15,7 +17,12 @@ test('the coordinators look for what the address asks for', () => {
 
 test('jobs that run come first, also those that are older than the page', () => {
   const newest = [job('e', 'done'), job('d', 'pending'), job('c', 'running'), job('b', 'failed')]
-  const open = [job('c', 'running'), job('a', 'running'), job('d', 'pending'), job('x', 'running', { role: 'benchmark' })]
+  const open = [
+    job('c', 'running'),
+    job('a', 'running'),
+    job('d', 'pending'),
+    job('x', 'running', { role: 'benchmark' }),
+  ]
   expect(runningFirst(newest, open).map((j) => j.id)).toEqual(['c', 'a', 'd', 'e', 'b'])
 })
 

@@ -224,9 +224,7 @@ function Chart({ runs, metric, lit, light }: { runs: LoggedRun[]; metric: string
               legend={false}
             />
             {broken.length > 0 && (
-              <p class="dim">
-                Not drawn: NaN or infinite values of {broken.map(runName).join(', ')}.
-              </p>
+              <p class="dim">Not drawn: NaN or infinite values of {broken.map(runName).join(', ')}.</p>
             )}
           </>
         )

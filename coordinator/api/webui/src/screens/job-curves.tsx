@@ -62,23 +62,23 @@ function Epochs({ of: s }: { of: StageMetrics }) {
         {s.reused && <span>reused from {s.reused}</span>}
       </p>
       <div class="live">
-      <Curve
-        title="Validation AUC"
-        yLabel="AUC"
-        x={x}
-        lines={[{ label: 'AUC', points: of('valid_auc') }]}
-        height={170}
-      />
-      <Curve
-        title="Loss"
-        yLabel="Log loss"
-        x={x}
-        height={170}
-        lines={[
-          { label: 'Training', points: of('loss'), color: '--line-2' },
-          { label: 'Validation', points: of('valid_loss'), color: '--line-1' },
-        ]}
-      />
+        <Curve
+          title="Validation AUC"
+          yLabel="AUC"
+          x={x}
+          lines={[{ label: 'AUC', points: of('valid_auc') }]}
+          height={170}
+        />
+        <Curve
+          title="Loss"
+          yLabel="Log loss"
+          x={x}
+          height={170}
+          lines={[
+            { label: 'Training', points: of('loss'), color: '--line-2' },
+            { label: 'Validation', points: of('valid_loss'), color: '--line-1' },
+          ]}
+        />
       </div>
     </>
   )

@@ -37,7 +37,9 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
   return (
     <section>
       <div class="title">
-        <h2 title="A student’s first answer is not predicted, because there is no history before it.">Test results on held-out answers</h2>
+        <h2 title="A student’s first answer is not predicted, because there is no history before it.">
+          Test results on held-out answers
+        </h2>
         <span class="actions">{operator && <Act run={savePredictions}>Download predictions</Act>}</span>
       </div>
       <MeasureTable caption="Metrics on held-out answers" rows={rows.filter((row) => row.of)} />

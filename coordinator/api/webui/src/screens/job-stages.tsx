@@ -20,11 +20,31 @@ export function Stages({ job }: { job: Job }) {
         id={(s) => s.name}
         rows={stages}
         columns={[
-          { head: 'Stage', main: true, cell: (s) => <span title={describePlace(s)}><Name of={s.name} /></span> },
+          {
+            head: 'Stage',
+            main: true,
+            cell: (s) => (
+              <span title={describePlace(s)}>
+                <Name of={s.name} />
+              </span>
+            ),
+          },
           { head: 'State', cell: (s) => <State of={s.status} text={s.reused ? 'reused' : s.status} /> },
           { head: 'Timeline', cell: (s) => s.started_ms > 0 && <StageBar stage={s} span={place(s)} /> },
-          { head: 'Time', num: true, cell: (s) => s.started_ms > 0 && duration((s.ended_ms || now) - s.started_ms) },
-          { head: 'Details', wide: true, cell: (s) => <Detail><Details stage={s} job={job} /></Detail> },
+          {
+            head: 'Time',
+            num: true,
+            cell: (s) => s.started_ms > 0 && duration((s.ended_ms || now) - s.started_ms),
+          },
+          {
+            head: 'Details',
+            wide: true,
+            cell: (s) => (
+              <Detail>
+                <Details stage={s} job={job} />
+              </Detail>
+            ),
+          },
         ]}
       />
       {(job.stages_left_out ?? 0) > 0 && (
@@ -49,11 +69,15 @@ function StageBar({ stage: s, span }: { stage: Stage; span: Span }) {
 
 // describePlace names a stage's dependencies and workers.
 function describePlace(s: Stage): string {
-  const facts = [s.after?.length && `after ${s.after.join(', ')}`, s.workers?.length && `on ${s.workers.join(', ')}`]
+  const facts = [
+    s.after?.length && `after ${s.after.join(', ')}`,
+    s.workers?.length && `on ${s.workers.join(', ')}`,
+  ]
   return facts.filter(Boolean).join(' · ')
 }
 
-const estimate = '~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not reported its usage.'
+const estimate =
+  '~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not reported its usage.'
 
 // Details shows a stage's progress, its error, the reason why it did not run, or else what it has used.
 function Details({ stage: s, job }: { stage: Stage; job: Job }) {

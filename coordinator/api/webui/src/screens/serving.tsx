@@ -128,14 +128,24 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
               ? [
                   {
                     head: 'AUC',
- tip: recentAnswers,
+                    tip: recentAnswers,
                     num: true,
                     cell: (v: DeployedVersion) => decimal(v.live?.auc, 3),
                   },
                 ]
               : []),
-            { head: 'Bias', tip: `The difference between the mean prediction and the fraction of correct answers. ${recentAnswers}`, num: true, cell: (v) => calibration(v.live) },
-            { head: 'Answers', tip: recentAnswers, num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
+            {
+              head: 'Bias',
+              tip: `The difference between the mean prediction and the fraction of correct answers. ${recentAnswers}`,
+              num: true,
+              cell: (v) => calibration(v.live),
+            },
+            {
+              head: 'Answers',
+              tip: recentAnswers,
+              num: true,
+              cell: (v) => (v.live ? count(v.live.answers) : '–'),
+            },
           ]}
         />
       </Scroll>

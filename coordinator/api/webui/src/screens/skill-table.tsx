@@ -70,11 +70,13 @@ export function SkillTable({ skills, leftOut, name, rival, nameOf }: Props) {
           <label>
             Sort by
             <select value={order} onChange={(e) => setOrder(e.currentTarget.value as Order)}>
-              {Object.entries(orders).filter(([value]) => rival || value !== 'gain').map(([value, label]) => (
-                <option key={value} value={value}>
-                  {label}
-                </option>
-              ))}
+              {Object.entries(orders)
+                .filter(([value]) => rival || value !== 'gain')
+                .map(([value, label]) => (
+                  <option key={value} value={value}>
+                    {label}
+                  </option>
+                ))}
             </select>
           </label>
         </div>

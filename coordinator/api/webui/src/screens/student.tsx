@@ -98,9 +98,7 @@ function One({ id, model, query, setUndated }: OneProps) {
     <Loaded live={recent}>
       {(s) =>
         s.answers === 0 ? (
-          <Hint
-            title={`No answers from ${id}${s.model ? ` for ${s.model.name}` : ''} yet`}
-          >
+          <Hint title={`No answers from ${id}${s.model ? ` for ${s.model.name}` : ''} yet`}>
             {noAnswersMeans}
           </Hint>
         ) : (

@@ -127,7 +127,15 @@ function Curves({ version: v, job, names }: { version: VersionView; job: string;
           </div>
           <StudentGroupTables groups={student_groups} />
           {groups && <AnswerGroupTables groups={groups} title="Performance by group" of="Test answers" />}
-          {skills && <SkillTable skills={skills} leftOut={leftOut ?? 0} name={names[0]} rival={rivalOf(evaluation)} nameOf={nameOf} />}
+          {skills && (
+            <SkillTable
+              skills={skills}
+              leftOut={leftOut ?? 0}
+              name={names[0]}
+              rival={rivalOf(evaluation)}
+              nameOf={nameOf}
+            />
+          )}
         </>
       )}
     </Loaded>
