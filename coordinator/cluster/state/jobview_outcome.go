@@ -30,16 +30,19 @@ func (v *View) addOutcome(j *wire.JobView) {
 // explainUnreleased says why a job has not promoted its version. For a job that never promotes, it names the failed gates. It
 // returns "" if there is nothing to explain, or if the job's failure explains it.
 func (v *View) explainUnreleased(j *wire.JobView) string {
-	if promoted := decodeField[*bool](j.Result, "promoted"); promoted != nil {
-		why := decodeField[string](j.Result, "why")
-		if *promoted || why == "" {
-			return ""
-		}
+	promoted := decodeField[*bool](j.Result, "promoted")
+	if j.Status != wire.Done || (promoted != nil && *promoted) {
+		return ""
+	}
+	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+evaluateStage)
+	if isEvaluated && e.Candidate == e.BaselineWeights && j.PostponeReason() == "" {
+		return "the same weights were already in production"
+	}
+	if why := decodeField[string](j.Result, "why"); promoted != nil && why != "" {
 		return "not promoted: " + why
 	}
-	e, ok := v.Evaluation(nil, j.ID+"/"+evaluateStage)
 	version := decodeField[int](j.Result, "version")
-	if !ok || version == 0 || j.Status != wire.Done {
+	if !isEvaluated || version == 0 {
 		return ""
 	}
 	if failed := e.SummarizeFailedGates(); failed != "" {

@@ -60,6 +60,17 @@ func TestJobView_NotesTheFailedGatesOfAJobThatDoesNotPromote(t *testing.T) {
 	}
 }
 
+func TestJobView_BlamesNoGateForTheWeightsOfProduction(t *testing.T) {
+	t.Parallel()
+	l := registryAt(t, featurelevel.GateSummaries)
+	l.must(wire.CmdPromote, to(l.version("first", "w1", asIs), wire.Production))
+	l.version("again", "w1", func(e *wire.Evaluation) { e.Gain = 0 })
+	const want = "the same weights were already in production"
+	if got := l.viewJob("again").ResultNote; got != want {
+		t.Errorf("note = %q, want %q", got, want)
+	}
+}
+
 func TestJobView_IsRetryableOnlyIfARetryMaySucceed(t *testing.T) {
 	t.Parallel()
 	upload := map[string]string{"events": "a file"}

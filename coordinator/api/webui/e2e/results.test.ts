@@ -22,7 +22,7 @@ function pipeline(name: string, more: string): string {
 kind: pipeline
 source: {kind: lake, lake: {url: "${join(cluster.folder, 'lake')}"}}
 features: {skip: true}
-model: {kind: rekt, hidden: 16}
+model: {kind: rekt, hidden: 32}
 ${more}
 `
 }
@@ -89,7 +89,7 @@ async function readRow(hash: string, id: string): Promise<string> {
 
 function readLine(id: string, ...command: string[]): string {
   const lines = cluster.run(...command).split('\n')
-  return lines.find((line) => line.includes(id)) ?? ''
+  return lines.find((line) => line.split(/ +/).slice(0, 5).includes(id)) ?? ''
 }
 
 const anyAUC = /0\.\d{4}/

@@ -6,7 +6,7 @@ const job = (id: string, status: string, more: object = {}) =>
   ({ id, status, kind: 'train', result: {}, ...more }) as Job
 
 test('the coordinators look for what the address asks for', () => {
-  const results = 'result=test&result=baselines&result=warnings'
+  const results = 'result=baselines&result=warnings'
   expect(jobsPath(new URLSearchParams(), 200)).toBe(
     `/v1/jobs?limit=200&${results}&omit_replicas=true&omit_benchmarks=true`,
   )
@@ -33,9 +33,10 @@ test('the warnings of stages and the changed settings are shown', () => {
 })
 
 test('a model that a logistic regression equals is warned of first', () => {
-  const result = (auc: number) => ({ test: { auc }, baselines: { logistic: { auc: 0.7 } } })
-  expect(warningsOf(job('a', 'done', { result: result(0.71) }))).toEqual([])
-  expect(warningsOf(job('a', 'done', { warning: 'late', result: result(0.7) }))).toEqual([
+  const result = { test: { auc: 0.7 }, baselines: { logistic: { auc: 0.7 } } }
+  expect(warningsOf(job('a', 'done', { test_auc: 0.71, result }))).toEqual([])
+  expect(warningsOf(job('skipped', 'done', { result }))).toEqual([])
+  expect(warningsOf(job('a', 'done', { warning: 'late', test_auc: 0.7, result }))).toEqual([
     'no better than a logistic regression (AUC 0.7000)',
     'late',
   ])

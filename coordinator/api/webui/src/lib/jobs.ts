@@ -15,8 +15,7 @@ const filters = { name: 'search', status: 'status', starred: 'starred', before: 
 
 // jobsPath returns the API path that lists the newest jobs that match the URL's filters.
 export function jobsPath(query: URLSearchParams, limit: number): string {
-  const asked = new URLSearchParams({ limit: String(limit), result: 'test' }) // full results can be large
-  asked.append('result', 'baselines')
+  const asked = new URLSearchParams({ limit: String(limit), result: 'baselines' }) // full results can be large
   asked.append('result', 'warnings')
   if (query.get('kind') !== 'all') {
     asked.set('omit_replicas', 'true')
@@ -42,11 +41,11 @@ export function runningFirst(newest: Job[], open: Job[]): Job[] {
 }
 
 // warningsOf returns a job's warnings: problems that did not make the job fail.
-export function warningsOf({ warning, result: r }: Job): string[] {
+export function warningsOf({ warning, test_auc: auc, result: r }: Job): string[] {
   const all = [...(warning ? [warning] : []), ...(r.dataset?.warnings ?? []), ...(r.warnings ?? [])]
   if (r.mastered?.warning) all.push(r.mastered.warning)
   const logistic = r.baselines?.logistic
-  if (r.test && logistic && r.test.auc <= logistic.auc) {
+  if (auc && logistic && auc <= logistic.auc) {
     all.unshift(`no better than a logistic regression (AUC ${decimal(logistic.auc)})`)
   }
   return all

@@ -34,7 +34,7 @@ export function RunGrid({ runs }: { runs: Job[] }) {
           <caption class="unseen">One column per run, from oldest to newest</caption>
           <thead>
             <tr>
-              <th scope="col">Stage</th>
+              <th scope="col">Run</th>
               {columns.map((run) => (
                 <th key={run.id} scope="col">
                   <a href={link(['jobs', run.id])} title={run.id}>

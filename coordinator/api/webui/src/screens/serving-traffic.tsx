@@ -34,11 +34,7 @@ function LastHour({ history: h }: { history: TrafficHistory }) {
         </p>
       )}
       {requests > 0 && <TrafficCharts history={h} />}
-      {moves.length > 1 && (
-        <p>
-          Rollout steps{requests > 0 && ' (dashed lines)'}: {moves.join(' → ')}
-        </p>
-      )}
+      {requests > 0 && moves.length > 1 && <p>Rollout steps (dashed lines): {moves.join(' → ')}</p>}
     </>
   )
 }

@@ -92,7 +92,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
         {d.default && <span class="dim">default model</span>}
         {operator && <DeployActions deployment={d} versions={of?.versions ?? 0} />}
       </div>
-      {d.reason && d.status !== 'live' && <p class="note">{d.reason}</p>}
+      {d.reason && d.status !== 'live' && d.status !== 'shifting' && <p class="note">{d.reason}</p>}
       {base && <ServedHistories model={d.model} version={base.version} />}
       <Scroll label={`Versions of ${d.model}`}>
         <Table
