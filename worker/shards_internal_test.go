@@ -92,6 +92,19 @@ func TestSharedShards_KeepAnIdleSetBriefly(t *testing.T) {
 	})
 }
 
+func TestSharedShards_KeepASetThatIsUsedAgain(t *testing.T) {
+	t.Parallel()
+	var shared sharedShards
+	useShardSet(t, &shared, "set")
+	used := shared.acquire("set")
+	shared.dropIdle("")
+	if useShardSet(t, &shared, "set") {
+		t.Error("a set that had been idle was dropped while a task used it")
+	}
+	shared.release(used)
+	shared.dropIdle("")
+}
+
 func TestNode_DropsIdleShardSets(t *testing.T) {
 	runTask := func(t *testing.T, n *Node, shards string) {
 		t.Helper()
