@@ -128,11 +128,11 @@ func (c comparison) differenceOf(k int) wire.TestDifference {
 // jobColumns is the number of leading table columns, which hold a job's ID and status.
 const jobColumns = 2
 
-// markColumns is the number of trailing table columns that hold a job's marks: nickname, star and note.
-const markColumns = 3
+// markColumns is the number of trailing table columns that hold a job's nickname, star and note, and the note on its result.
+const markColumns = 4
 
 // table returns a header and one row per job. A row has the settings that differ between the jobs, the metrics, and
-// then the nickname, star and note. The arguments are the functions that format a setting and a metric, and the
+// then the nickname, star and notes. The arguments are the functions that format a setting and a metric, and the
 // placeholder for a missing metric.
 func (c comparison) table(setting func(any) string, number func(float64) string, none string) [][]string {
 	header := []string{"job", "status"}
@@ -140,7 +140,7 @@ func (c comparison) table(setting func(any) string, number func(float64) string,
 		header = append(header, s.Key)
 	}
 	rows := [][]string{append(header, "epochs", "best_epoch", "loss", "valid_loss", "valid_auc", "valid_accuracy",
-		"test_auc", "test_accuracy", "test_log_loss", "test_auc_diff", "diff_low", "diff_high", "nickname", "starred", "note")}
+		"test_auc", "test_accuracy", "test_log_loss", "test_auc_diff", "diff_low", "diff_high", "nickname", "starred", "note", "result_note")}
 	for k, r := range c.Runs {
 		row := []string{r.ID, string(r.Status)}
 		for _, s := range c.Settings {
@@ -158,7 +158,8 @@ func (c comparison) table(setting func(any) string, number func(float64) string,
 		if d := c.differenceOf(k).Interval; d != nil {
 			difference = []string{number(d.Difference), number(d.Low), number(d.High)}
 		}
-		rows = append(rows, slices.Concat(row, valid, test, difference, []string{r.Nickname, fmt.Sprint(r.Marks.Starred), r.Marks.Note}))
+		marks := []string{r.Nickname, fmt.Sprint(r.Marks.Starred), r.Marks.Note, r.ResultNote}
+		rows = append(rows, slices.Concat(row, valid, test, difference, marks))
 	}
 	return rows
 }

@@ -98,5 +98,8 @@ func bestAUC(j wire.JobView) string {
 	if j.TestAUC != 0 {
 		return fourDigits(j.TestAUC)
 	}
+	if j.Result["test"] != nil { // the job has kept an earlier model
+		return "-"
+	}
 	return aucOf(j)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 
 	"cohort/coordinator/client"
@@ -68,6 +69,9 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 	if err := p.printDataset(j); err != nil {
 		return err
 	}
+	if j.SkipReason() != "" {
+		j.Result = withoutTraining(j.Result)
+	}
 	r, err := p.readJobResult(ctx, api, j)
 	if err != nil {
 		return err
@@ -93,6 +97,15 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "" && !isIncoming(ctx, api, r.modelOutcome))
 	p.printStarter(r)
 	return nil
+}
+
+// withoutTraining returns a skipped run's result without the figures of the earlier run that trained its model.
+func withoutTraining(result map[string]json.RawMessage) map[string]json.RawMessage {
+	result = maps.Clone(result)
+	for _, key := range []string{"test", "answers_per_second", "mastered", "tune", "cross"} {
+		delete(result, key)
+	}
+	return result
 }
 
 // isIncoming reports whether a job's version is known to be in a rollout.

@@ -43,3 +43,16 @@ func TestPruned_ListsTheTrialsThatTrainNoFurther(t *testing.T) {
 		}
 	})
 }
+
+func TestPruned_OmitsALoserOfTheLastRung(t *testing.T) {
+	t.Parallel()
+	s := tune.Study{
+		Sampler: tune.Random, Trials: 2, Lag: 1, Rungs: []int{1}, Reduction: 2, Epochs: 2,
+		Space:    []tune.Param{{Name: "rate", Low: 0, High: 1}},
+		Baseline: map[string]tune.Setting{"rate": {Value: []byte("0.5")}},
+	}
+	_, results := finish(t, s, func(a tune.Action) tune.Result { return tune.Result{Value: float64(a.Number)} })
+	if got := s.Pruned(results); len(got) != 0 {
+		t.Errorf("pruned trials = %v, want none, because the baseline always continues", got)
+	}
+}

@@ -276,6 +276,7 @@ func (a *api) listJobs(r *http.Request, v *state.View, on *state.Watch) ([]wire.
 		if only := q["result"]; only != nil {
 			maps.DeleteFunc(view.Result, func(key string, _ json.RawMessage) bool { return !slices.Contains(only, key) })
 		}
+		v.DescribeSearchedValues(&view) // after the filter, because a study's result can be large
 		views = append(views, view)
 	}
 	return views, nil
@@ -294,7 +295,6 @@ func (a *api) jobView(v *state.View, on *state.Watch, j *wire.Job, stages int) w
 		return ok && s.Of != ""
 	})
 	fillEndedTraining(v, &view)
-	v.DescribeSearchedValues(&view)
 	addQuarantined(&view)
 	return view
 }
@@ -319,6 +319,7 @@ func (a *api) getJob(r *http.Request, v *state.View, on *state.Watch) (wire.JobV
 	if r.URL.Query().Get("omit_defaults") == "true" {
 		view.Spec = jobfile.Shorten(view.Spec)
 	}
+	v.DescribeSearchedValues(&view)
 	view.IdleNote = idleNote(v, j)
 	view.Warning = a.warnings.of(j)
 	if unreachable := a.unreachableWarning(v, j); unreachable != "" {

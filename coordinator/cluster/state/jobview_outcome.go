@@ -73,10 +73,9 @@ func (v *View) isRetryable(j *wire.Job) bool {
 	})
 }
 
-// failsAgain reports whether a failed stage has rejected inputs that a retry cannot change. A user can repair a source, a
-// program or an export's destination in the meantime.
+// failsAgain reports whether a failed stage has rejected inputs that a retry cannot change. A user can repair what lies outside
+// the job, such as a source, a program or the workers of a deployment, but not an uploaded file.
 func failsAgain(s *wire.Stage) bool {
-	readsSource := s.Kind == stagekind.Extract && s.Inputs["events"] == ""
-	isRepairable := readsSource || s.Kind == stagekind.Exec || s.Kind == stagekind.Export
+	isRepairable := stagekind.Of(s.Kind).FailsExternally && s.Inputs["events"] == ""
 	return s.Cause == wire.CauseGate || (s.Cause == wire.CauseFatal && !isRepairable)
 }

@@ -86,6 +86,7 @@ func TestJobView_IsRetryableOnlyIfARetryMaySucceed(t *testing.T) {
 		"a failed gate":     {kind: stagekind.Noop, cause: wire.CauseGate},
 		"an invalid upload": {kind: stagekind.Extract, inputs: upload, cause: wire.CauseFatal},
 		"an invalid source": {kind: stagekind.Extract, cause: wire.CauseFatal, want: true},
+		"a failed rollout":  {kind: stagekind.Promote, cause: wire.CauseFatal, want: true},
 		"a refused export":  {kind: stagekind.Export, cause: wire.CauseFatal, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,7 +21,10 @@ func (v *View) DescribeSearchedValues(j *wire.JobView) {
 		return
 	}
 	describe := func(number int, proposed map[string]json.RawMessage) map[string]json.RawMessage {
-		return v.searchedValues(nil, v.findFirstRung(study, number), settings.Tune, proposed)
+		if number != 0 { // only the first trial can have the job's own settings
+			return proposed
+		}
+		return v.searchedValues(nil, v.findFirstRung(study), settings.Tune, proposed)
 	}
 	result.Best = describe(result.Number, result.Best)
 	for k, trial := range result.Trials {
@@ -30,12 +33,12 @@ func (v *View) DescribeSearchedValues(j *wire.JobView) {
 	j.Result["tune"] = must(json.Marshal(result))
 }
 
-// findFirstRung returns the stage of a trial's first rung. A run that has skipped its training has no trials of its own. The
+// findFirstRung returns the stage of the first trial's first rung. A run that has skipped its training has no trials of its own. The
 // stage is empty if the job with the trial has been deleted.
-func (v *View) findFirstRung(study *wire.Stage, number int) *wire.Stage {
+func (v *View) findFirstRung(study *wire.Stage) *wire.Stage {
 	origin, _, _ := strings.Cut(originOf(study), "/")
 	for _, job := range []string{study.Job, origin} {
-		if rung, ok := v.Stage(nil, job, jobfile.TrialStage(study.Name, number, 0)); ok {
+		if rung, ok := v.Stage(nil, job, jobfile.TrialStage(study.Name, 0, 0)); ok {
 			return rung
 		}
 	}

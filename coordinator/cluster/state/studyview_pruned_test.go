@@ -10,15 +10,15 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// startHalving submits job j with a study of two trials, of which one continues after the first rung.
-func startHalving(t *testing.T) *log {
+// startHalving submits job j with a study of several trials, of which one continues after the first rung.
+func startHalving(t *testing.T, trials int) *log {
 	t.Helper()
 	l := newLog(t)
 	l.node("a", "s-a", 9)
 	study := fan(jobfile.StudyStage)
 	study.Kind = stagekind.Tune
-	study.Settings = []byte(`{"tune": {"sampler": "random", "trials": 2, "epochs": 4, "rungs": [2], "reduction": 2,
-		"space": {"train.lr": {"low": 0.001, "high": 0.1}}}}`)
+	study.Settings = fmt.Appendf(nil, `{"tune": {"sampler": "random", "trials": %d, "epochs": 4, "rungs": [2], "reduction": %[1]d,
+		"space": {"train.lr": {"low": 0.001, "high": 0.1}}}}`, trials)
 	l.submit("j", study)
 	return l
 }
@@ -65,7 +65,7 @@ func (l *log) expectTrials(wantStates string, wantEnded int) {
 
 func TestStudyView_EndsATrialOnlyOnce(t *testing.T) {
 	t.Parallel()
-	l := startHalving(t)
+	l := startHalving(t, 2)
 	first := l.addRung(0, 0)
 	second := l.addRung(1, 0)
 	l.finishRung(first, 0.6)
@@ -80,16 +80,17 @@ func TestStudyView_EndsATrialOnlyOnce(t *testing.T) {
 
 func TestStudyView_PrunesNoTrialOfAStoppedRung(t *testing.T) {
 	t.Parallel()
-	l := startHalving(t)
+	l := startHalving(t, 3)
 	l.finishRung(l.addRung(0, 0), 0.6)
-	l.addRung(1, 0)
+	l.finishRung(l.addRung(1, 0), 0.7)
+	l.addRung(2, 0)
 	l.must(wire.CmdStopJob, wire.StopJob{Job: "j"})
-	l.expectTrials("[stopped stopped]", 2)
+	l.expectTrials("[stopped stopped stopped]", 3)
 }
 
 func TestDescribeSearchedValues_ReplacesTheOverrides(t *testing.T) {
 	t.Parallel()
-	l := startHalving(t)
+	l := startHalving(t, 2)
 	l.finishRung(l.addRung(0, 0), 0.6)
 	l.must(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: jobfile.StudyStage})
 	const overrides = `{"train.batch_scaling": "large"}`

@@ -123,6 +123,27 @@ func aucOf(answers []predictions.Answer) float64 {
 	return auc
 }
 
+func TestDifferences_ExcludeARunThatSkippedItsTraining(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.tested("trained", predict(0.3, 1)[:1000])
+	job := wire.Job{ID: "idle", Name: "idle", Kind: "pipeline"}
+	c.apply(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: []wire.Stage{{Name: "s", Kind: stagekind.Test, Tasks: 1}}})
+	c.apply(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: "idle/s/0", Node: "w", Session: "s"}}})
+	kept, _ := c.core.State.Read().Stage(nil, "trained", "s")
+	result := []byte(`{"skipped": "no new answers"}`)
+	c.apply(wire.CmdTaskResult, wire.TaskResult{Task: "idle/s/0", Token: c.index, Outputs: kept.Outputs, Result: result})
+
+	var got []wire.TestDifference
+	if text := c.get("/v1/compare/differences?job=trained&job=idle", &got); text != "" {
+		t.Fatal(text)
+	}
+	want := []wire.TestDifference{{Job: "idle", Reason: "the training was skipped"}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("differences (-want +got):\n%s", diff)
+	}
+}
+
 func TestDifferences_DistinguishWorseRunsFromNoise(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

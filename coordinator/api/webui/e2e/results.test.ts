@@ -132,6 +132,9 @@ test.each([
     if (job.test_auc) expect(text, view).toContain(job.test_auc.toFixed(4))
     else expect(text, view).not.toMatch(anyAUC)
   }
+  const printed = cluster.run('job', 'status', id)
+  expect(printed).toContain(job.reason || note.replace('not promoted: ', ''))
+  expect(printed.includes(job.result.test?.auc.toFixed(4) ?? '')).toBe(hasTrained)
   const listed = readLine(id, 'job', 'list')
   expect(listed).toContain(job.reason || note)
   expect(anyAUC.test(listed)).toBe(hasTrained)

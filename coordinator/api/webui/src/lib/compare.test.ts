@@ -60,8 +60,8 @@ test('settings are written as the job file has them', () => {
 test('a table for spreadsheets has a line for each run, and computes nothing', () => {
   const settings = [{ key: 'train.lr', values: [0.01, null] }]
   const lines = csvOf({ runs: [run('a', 0.5), run('=b')], settings }).split('\r\n')
-  expect(lines[0]).toMatch(/^job,status,.*,train\.lr,nickname,starred,note$/)
-  expect(lines[1]).toBe('a,done,1970-01-01T00:00:00.000Z,1,0.5,,,,0.01,,false,')
+  expect(lines[0]).toMatch(/^job,status,.*,train\.lr,nickname,starred,note,result_note$/)
+  expect(lines[1]).toBe('a,done,1970-01-01T00:00:00.000Z,1,0.5,,,,0.01,,false,,')
   expect(lines[2]).toMatch(/^'=b,done/)
   expect(lines).toHaveLength(4)
   expect(quote('a "b", c')).toBe('"a ""b"", c"')

@@ -150,7 +150,7 @@ export function quote(field: string): string {
 }
 
 // csvOf returns a CSV file with one row per run: its metrics, the settings that differ, and its nickname,
-// star and note.
+// star and notes.
 export function csvOf({ runs, settings }: Comparison): string {
   const head = [
     'job',
@@ -175,7 +175,11 @@ export function csvOf({ runs, settings }: Comparison): string {
     r.nickname,
     r.marks?.starred ?? false,
     r.marks?.note,
+    r.result_note,
   ])
-  const lines = [[...head, ...settings.map((s) => s.key), 'nickname', 'starred', 'note'], ...rows]
+  const lines = [
+    [...head, ...settings.map((s) => s.key), 'nickname', 'starred', 'note', 'result_note'],
+    ...rows,
+  ]
   return lines.map((l) => `${l.map((f) => quote(String(f ?? ''))).join(',')}\r\n`).join('')
 }

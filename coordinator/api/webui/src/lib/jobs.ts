@@ -43,7 +43,7 @@ export function runningFirst(newest: Job[], open: Job[]): Job[] {
 // warningsOf returns a job's warnings: problems that did not make the job fail.
 export function warningsOf({ warning, test_auc: auc, result: r }: Job): string[] {
   const all = [...(warning ? [warning] : []), ...(r.dataset?.warnings ?? []), ...(r.warnings ?? [])]
-  if (r.mastered?.warning) all.push(r.mastered.warning)
+  if (r.mastered?.warning && !r.skipped) all.push(r.mastered.warning)
   const logistic = r.baselines?.logistic
   if (auc && logistic && auc <= logistic.auc) {
     all.unshift(`no better than a logistic regression (AUC ${decimal(logistic.auc)})`)

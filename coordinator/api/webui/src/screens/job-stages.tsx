@@ -30,7 +30,11 @@ export function Stages({ job }: { job: Job }) {
             ),
           },
           { head: 'State', cell: (s) => <State of={s.status} text={s.reused ? 'reused' : s.status} /> },
-          { head: 'Timeline', cell: (s) => s.started_ms > 0 && <StageBar stage={s} span={place(s)} /> },
+          {
+            head: 'Timeline',
+            wide: true,
+            cell: (s) => s.started_ms > 0 && <StageBar stage={s} span={place(s)} />,
+          },
           {
             head: 'Time',
             num: true,
@@ -38,7 +42,6 @@ export function Stages({ job }: { job: Job }) {
           },
           {
             head: 'Details',
-            wide: true,
             cell: (s) => (
               <Detail>
                 <Details stage={s} job={job} />
@@ -76,6 +79,13 @@ function describePlace(s: Stage): string {
   return facts.filter(Boolean).join(' · ')
 }
 
+// describeParts counts the trials or folds that have ended.
+function describeParts({ kind, parts }: Stage): string {
+  const { done = 0, stopped = 0, failed = 0 } = parts ?? {}
+  const ended = `${plural(done + stopped + failed, kind === 'tune' ? 'trial' : 'fold')} ended`
+  return failed ? `${ended}, ${failed} failed` : ended
+}
+
 const estimate =
   '~ marks an estimate: a task shared its process with tasks or replicas, used a GPU, or has not reported its usage.'
 
@@ -94,7 +104,7 @@ function Details({ stage: s, job }: { stage: Stage; job: Job }) {
   const progress = job.progress?.find((p) => p.task.startsWith(`${job.id}/${s.name}/`))
   const reason = s.reason || tasks.find((t) => t.error)?.error || progress?.message
   const facts = [
-    s.parts?.done && `${plural(s.parts.done, s.kind === 'tune' ? 'trial' : 'part')} ended`,
+    s.parts && describeParts(s),
     tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
     reason && !job.reason.endsWith(reason) ? reason : describeUsage(s.usage), // the top of the screen has the job's reason
   ]

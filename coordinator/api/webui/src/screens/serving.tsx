@@ -93,6 +93,13 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
         {operator && <DeployActions deployment={d} versions={of?.versions ?? 0} />}
       </div>
       {d.reason && d.status !== 'live' && d.status !== 'shifting' && <p class="note">{d.reason}</p>}
+      {of && base && base.version !== of.production && (
+        <p class="note wait">
+          {of.production
+            ? `Version ${of.production} is in production, but does not serve.`
+            : 'No version is in production.'}
+        </p>
+      )}
       {base && <ServedHistories model={d.model} version={base.version} />}
       <Scroll label={`Versions of ${d.model}`}>
         <Table
@@ -107,7 +114,9 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
               cell: (v) => (
                 <>
                   <VersionLink model={d.model} version={v.version} />
-                  <Detail>{v.reason || (v.version === of?.production && 'in production')}</Detail>
+                  <Detail>
+                    {[v.version === of?.production && 'in production', v.reason].filter(Boolean).join('; ')}
+                  </Detail>
                 </>
               ),
             },
