@@ -28,9 +28,13 @@ func (p *program) display() display {
 	case p.quiet:
 		return silent{}
 	case p.terminal():
-		return progress.NewBars(p.err.w, p.color)
+		bars := progress.NewBars(p.err.w, p.color)
+		bars.Width = terminalWidth(p.err.w)
+		return bars
 	default:
-		return progress.NewPlain(p.err)
+		plain := progress.NewPlain(p.err)
+		plain.Width = terminalWidth(p.err.w)
+		return plain
 	}
 }
 

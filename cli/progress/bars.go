@@ -20,6 +20,8 @@ const (
 
 // Bars draws a progress bar for each stage that has started.
 type Bars struct {
+	Width int // maximum width of the stage graph; 0 means no limit
+
 	progress *mpb.Progress
 	color    bool
 	stages   map[string]*stageBar
@@ -59,7 +61,7 @@ func (b *Bars) Show(j wire.JobView) {
 		return
 	}
 	if !b.drawn && len(j.Stages) > 1 {
-		b.Report(strings.Join(drawGraph(j.Stages), "\n"))
+		b.Report(strings.Join(drawGraph(j.Stages, b.Width), "\n"))
 	}
 	b.drawn = true
 	for _, s := range j.Stages {
@@ -104,7 +106,8 @@ type stageBar struct {
 	parts []string   // text after the bar, most important part first
 }
 
-// statusText returns the text to show after the bar. It includes as many of s.parts as fit into width.
+// statusText returns the text to show after the bar. It includes as many of s.parts as fit into width, and always
+// the first part, which mpb shortens if necessary.
 func (s *stageBar) statusText(width int) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +116,7 @@ func (s *stageBar) statusText(width int) string {
 		width -= minBarWidth
 	}
 	for _, part := range s.parts {
-		if width > 0 && len(line)+len(part)+1 > width {
+		if width > 0 && line != "" && len(line)+len(part)+1 > width {
 			break
 		}
 		line += " " + part

@@ -66,7 +66,8 @@ func TestStageBar_DropsDetailsToFitNarrowTerminal(t *testing.T) {
 	t.Parallel()
 	s := &stageBar{parts: []string{"epoch 2/4", "loss 0.5000", "valid AUC 0.7500"}}
 	for width, want := range map[int]string{
-		0: " epoch 2/4 loss 0.5000 valid AUC 0.7500", 8: "", 12: " epoch 2/4", 40: " epoch 2/4 loss 0.5000", 80: " epoch 2/4 loss 0.5000 valid AUC 0.7500",
+		0: " epoch 2/4 loss 0.5000 valid AUC 0.7500", 8: " epoch 2/4", 12: " epoch 2/4",
+		40: " epoch 2/4 loss 0.5000", 80: " epoch 2/4 loss 0.5000 valid AUC 0.7500",
 	} {
 		if got := s.statusText(width); got != want {
 			t.Errorf("%d columns: got %q, want %q", width, got, want)

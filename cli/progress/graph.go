@@ -1,7 +1,9 @@
 package progress
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"strings"
 	"unicode/utf8"
 
@@ -15,12 +17,13 @@ const maxDrawn = 40
 func isLarge(j wire.JobView) bool { return len(j.Stages)+j.LeftOut > maxDrawn }
 
 // drawGraph draws stages from left to right, each after its last dependency. A stage with several dependencies lists
-// them in parentheses.
+// them in parentheses. So does a stage that would exceed width, and therefore starts a new line. A width of 0 means no limit.
 //
 //	extract ─ validate ─┬ features
 //	                    └ shard ─ train ─ evaluate
-func drawGraph(stages []wire.StageView) []string {
-	d := drawing{next: map[string][]wire.StageView{}}
+//	register (evaluate) ─ promote
+func drawGraph(stages []wire.StageView, width int) []string {
+	d := drawing{next: map[string][]wire.StageView{}, width: cmp.Or(width, math.MaxInt)}
 	known := map[string]bool{}
 	for _, s := range stages {
 		parent := ""
@@ -33,22 +36,54 @@ func drawGraph(stages []wire.StageView) []string {
 		d.next[parent] = append(d.next[parent], s)
 	}
 	for _, root := range d.next[""] {
-		d.lines = append(d.lines, "")
-		d.draw(root, "")
+		d.drawAtMargin(root, stageLabel(root))
+		for len(d.postponed) > 0 {
+			s := d.postponed[0]
+			d.postponed = d.postponed[1:]
+			d.drawAtMargin(s, labelWithDependencies(s))
+		}
 	}
 	return d.lines
 }
 
 type drawing struct {
-	next  map[string][]wire.StageView
-	lines []string
+	next      map[string][]wire.StageView
+	width     int
+	postponed []wire.StageView // stages that did not fit after their dependency
+	lines     []string
 }
 
-// draw appends a stage to the last line, and draws its dependents to the right and below.
+// drawAtMargin starts a new line with a stage's label, which it wraps, and draws the stage's dependents.
+func (d *drawing) drawAtMargin(s wire.StageView, label string) {
+	words := strings.Split(label, " ")
+	line := words[0]
+	for _, word := range words[1:] {
+		if utf8.RuneCountInString(line+" "+word) > d.width {
+			d.lines = append(d.lines, line)
+			line = " "
+		}
+		line += " " + word
+	}
+	d.lines = append(d.lines, line)
+	d.drawDependents(s, blankOut(line))
+}
+
+// draw appends a stage to the last line, and draws its dependents.
 func (d *drawing) draw(s wire.StageView, indent string) {
 	d.lines[len(d.lines)-1] += stageLabel(s)
-	below := indent + strings.Repeat(" ", utf8.RuneCountInString(stageLabel(s)))
-	next := d.next[s.Name]
+	d.drawDependents(s, indent+blankOut(stageLabel(s)))
+}
+
+// drawDependents draws a stage's dependents to the right and below. Further lines start with below.
+func (d *drawing) drawDependents(s wire.StageView, below string) {
+	var next []wire.StageView
+	for _, n := range d.next[s.Name] {
+		if utf8.RuneCountInString(below+" ─┬ "+stageLabel(n)) > d.width {
+			d.postponed = append(d.postponed, n)
+		} else {
+			next = append(next, n)
+		}
+	}
 	if len(next) == 1 {
 		d.lines[len(d.lines)-1] += " ─ "
 		d.draw(next[0], below+"   ")
@@ -71,10 +106,16 @@ func (d *drawing) draw(s wire.StageView, indent string) {
 	}
 }
 
+func blankOut(text string) string { return strings.Repeat(" ", utf8.RuneCountInString(text)) }
+
 func stageLabel(s wire.StageView) string {
 	if len(s.After) < 2 {
 		return s.Name
 	}
+	return labelWithDependencies(s)
+}
+
+func labelWithDependencies(s wire.StageView) string {
 	return s.Name + " (" + strings.Join(s.After, ", ") + ")"
 }
 

@@ -13,6 +13,8 @@ import (
 
 // Plain prints a line for each change of a stage and each epoch.
 type Plain struct {
+	Width int // maximum width of the stage graph; 0 means no limit
+
 	w           io.Writer
 	stages      map[string]string    // the last text printed for each stage, by name
 	lastPrinted map[string]time.Time // when each stage's trial or fold progress was last printed
@@ -46,7 +48,7 @@ func (p *Plain) Show(j wire.JobView) {
 		return
 	}
 	if !p.drawn && len(j.Stages) > 1 {
-		p.Report(strings.Join(drawGraph(j.Stages), "\n"))
+		p.Report(strings.Join(drawGraph(j.Stages, p.Width), "\n"))
 	}
 	p.drawn = true
 	for _, s := range j.Stages {
