@@ -26,6 +26,9 @@ func (p *program) alertCommand() *cli.Command {
 // shownEnded is the number of resolved incidents that "alert list --all" shows.
 const shownEnded = 100
 
+// pipedAlertText is the maximum length of an incident's text in a table that is not wrapped, because it is not on a terminal.
+const pipedAlertText = 80
+
 func (p *program) alertListCommand() *cli.Command {
 	all := &cli.BoolFlag{Name: "all", Usage: fmt.Sprintf("also list the %d most recently resolved incidents", shownEnded)}
 	c := p.command("list", "", "list open incidents", clientFlags(all), func(c *cli.Context) error {
@@ -45,7 +48,12 @@ func (p *program) alertListCommand() *cli.Command {
 		now := time.Now()
 		return printList(p, alerts, func(a wire.AlertView) string { return a.ID },
 			"ID | RULE | STATUS | COUNT | SINCE | LABELS | TEXT", func(a wire.AlertView) []string {
-				return []string{a.ID, a.Rule, alertStatus(a), fmt.Sprint(a.Count), timeAgo(a.Since, now), valueOrDash(formatLabels(a.Labels)), clipText(oneLine(a.Text))}
+				text := oneLine(a.Text)
+				if !onTerminal(p.out.w) {
+					text = shortenText(text, pipedAlertText)
+				}
+				labels := valueOrDash(formatLabels(a.Labels))
+				return []string{a.ID, a.Rule, alertStatus(a), fmt.Sprint(a.Count), timeAgo(a.Since, now), labels, text}
 			})
 	})
 	c.Description = "The default alert rules are active unless the configuration file defines its own rules without keep_defaults. To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
@@ -68,15 +76,6 @@ func alertStatus(a wire.AlertView) string {
 		return string(a.Status) + ", silenced"
 	}
 	return string(a.Status)
-}
-
-// clipText truncates a text to fit a table's last column. "alert show" prints the full text.
-func clipText(s string) string {
-	const longest = 80
-	if r := []rune(s); len(r) > longest {
-		return string(r[:longest-1]) + "…"
-	}
-	return s
 }
 
 // formatLabels formats labels as "job=weekly,stage=train".

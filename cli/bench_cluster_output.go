@@ -15,7 +15,7 @@ func (p *program) printSizing(r *sizing.Report) error {
 		return p.printJSON(r)
 	}
 	p.inform("")
-	if err := p.printAligned(sizingRows(r.Runs)); err != nil {
+	if err := p.printRows(sizingRows(r.Runs)); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(r.Runs, func(run sizing.Run) bool { return isApproximate(&run.StageUsage) }) {

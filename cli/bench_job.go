@@ -170,7 +170,7 @@ func (p *program) printJobBenchmark(r *bench.JobReport, count int, importOnly bo
 	if r.Compared != nil {
 		header = append(header, "COMPARED", "RATIO")
 	}
-	if err := p.printAligned(append([][]string{header}, jobBenchmarkRows(r, importOnly)...)); err != nil {
+	if err := p.printRows(append([][]string{header}, jobBenchmarkRows(r, importOnly)...)); err != nil {
 		return err
 	}
 	if other := r.Compared; other != nil {

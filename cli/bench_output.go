@@ -47,31 +47,25 @@ func describeMachine(m bench.Machine) string {
 // printBenchTable prints one row for each benchmark, with the median time and the main other metrics.
 func (p *program) printBenchTable(r *bench.Report, count int) error {
 	p.printf("%s; median of %s\n\n", describeMachine(r.Machine), plural(count, "run"))
-	return p.printAligned(benchRows(r.Results, terminalWidth(p.out.w)))
+	return p.printTable("BENCHMARK | TIME | RESULT", benchRows(r.Results))
 }
 
-// benchRows returns a table with each benchmark's time and two other metrics. It shows only one other metric if the
-// table would exceed width; a width of 0 means no limit. Benchmark names are never truncated, because they differ only
-// at the end. Instead, each name loses its first path element, which repeats the command name.
-func benchRows(results []bench.Result, width int) (rows [][]string) {
-	for _, metrics := range []int{2, 1} {
-		rows = [][]string{{"BENCHMARK", "TIME", "RESULT"}}
-		for _, r := range results {
-			took := "-"
-			if s, ok := r.Metrics["ns/op"]; ok {
-				took = formatNanoseconds(s.Median)
-			}
-			rows = append(rows, []string{r.Name[strings.IndexByte(r.Name, '/')+1:], took, valueOrDash(mainMetrics(r, metrics))})
+// benchRows returns each benchmark's time and main other metrics. Each name loses its first path element, which repeats
+// the command name.
+func benchRows(results []bench.Result) (rows [][]string) {
+	for _, r := range results {
+		took := "-"
+		if s, ok := r.Metrics["ns/op"]; ok {
+			took = formatNanoseconds(s.Median)
 		}
-		if width <= 0 || tableWidth(columnWidths(rows), []int{0, 1, 2}) <= width {
-			break
-		}
+		rows = append(rows, []string{r.Name[strings.IndexByte(r.Name, '/')+1:], took, valueOrDash(mainMetrics(r))})
 	}
 	return rows
 }
 
-// mainMetrics describes the n most informative metrics of a result, other than its time.
-func mainMetrics(r bench.Result, n int) string {
+// mainMetrics describes the two most informative metrics of a result, other than its time.
+func mainMetrics(r bench.Result) string {
+	const shown = 2
 	var texts []string
 	for _, m := range []struct{ unit, format string }{
 		{"answers/s", "%s answers/s"},
@@ -89,7 +83,7 @@ func mainMetrics(r bench.Result, n int) string {
 		{"GFLOP/s", "%s GFLOP/s"},
 		{"GB/s", "%s GB/s"},
 	} {
-		if s, ok := r.Metrics[m.unit]; ok && len(texts) < n {
+		if s, ok := r.Metrics[m.unit]; ok && len(texts) < shown {
 			texts = append(texts, fmt.Sprintf(m.format, formatMeasurement(s.Median)))
 		}
 	}

@@ -64,7 +64,7 @@ func (p *program) printPipelineBenchmark(r *bench.JobReport, count int) error {
 		pipelineResultRows(r),
 	} {
 		p.printf("\n")
-		if err := p.printAligned(table); err != nil {
+		if err := p.printRows(table); err != nil {
 			return err
 		}
 	}

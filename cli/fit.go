@@ -1,71 +1,124 @@
 package cli
 
 import (
-	"os"
+	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
-
-	"golang.org/x/term"
 )
 
-// Table layout limits, in characters.
+// Table layout limits, in terminal cells.
 const (
 	columnGap       = 2  // between two columns
-	minColumnWidth  = 12 // minimum width to which a column is truncated
-	minWrappedWidth = 24 // minimum width of the wrapped last column in help texts
-	minHashLength   = 40 // an ID of at least this length is treated as a hash
-	hashShown       = 16 // width to which a hash is truncated
+	minWrappedWidth = 24 // minimum width to which a column is wrapped
+	hashShown       = 16 // width to which a hash is shortened
 )
 
-// terminalWidth returns the terminal's width in characters, or 0 if the stream is not a terminal.
-func terminalWidth(stream any) int {
-	f, ok := stream.(*os.File)
-	if !ok {
-		return 0
+const (
+	wrappedLines = 3      // a column should be wide enough to show its longest text in about this many lines
+	belowIndent  = "    " // precedes the values that are printed below their row
+)
+
+// fitRows returns the lines of a table for a terminal of the given width. The first row is the header.
+//
+// No column is dropped, and no word is broken, so that IDs can be copied. Long text is wrapped. If the columns still do
+// not fit side by side, hashes are shortened, and the widest columns move below each row:
+//
+//	ID              NAME     STATUS  EPOCH  VALID AUC  SUBMITTED
+//	retrain-a1b2c3  retrain  failed  3/9    0.7500     5m07s ago
+//	    NICKNAME: calm-otter  REASON: stage train failed
+func fitRows(rows [][]string, width int) (lines []string) {
+	rows = normalizeRows(rows)
+	layout := chooseLayout(rows, width)
+	if len(layout.below) > 0 {
+		shortenHashes(rows)
+		layout = chooseLayout(rows, width)
 	}
-	width, _, err := term.GetSize(int(f.Fd()))
-	if err != nil {
-		return 0
+	for k, row := range rows {
+		lines = append(lines, layout.formatBeside(row)...)
+		if k > 0 {
+			lines = append(lines, layout.formatBelow(rows[0], row)...)
+		}
 	}
-	return width
+	return append(lines, layout.nameEmptyColumns(rows)...)
 }
 
-// fitRows shrinks a table to the given width; 0 means no limit. It first truncates the widest columns, and then drops
-// columns from the right. It never drops the last column, which usually holds a status message. The first column holds
-// an ID that users pass to other commands, so it is truncated only if the ID is a hash: commands accept a hash prefix.
-func fitRows(rows [][]string, width int) [][]string {
-	widths := columnWidths(rows)
-	if width <= 0 || len(widths) < 2 {
-		return rows
+// normalizeRows returns a copy in which all rows have the same length, and no cell has a tab or a line break.
+func normalizeRows(rows [][]string) [][]string {
+	columns := len(columnWidths(rows))
+	toSpaces := strings.NewReplacer("\t", " ", "\r", " ", "\n", " ")
+	normal := make([][]string, len(rows))
+	for r, row := range rows {
+		normal[r] = make([]string, columns)
+		for k, text := range row {
+			normal[r][k] = toSpaces.Replace(text)
+		}
 	}
-	last := len(widths) - 1
-	longest := widths[last]
-	kept := make([]int, len(widths)) // indexes of the remaining columns
-	for k := range kept {
-		kept[k] = k
-	}
-	if widths[0] >= minHashLength && tableWidth(widths, kept) > width {
-		widths[0] = hashShown
-	}
-	for tableWidth(widths, kept) > width {
-		widest := kept[1]
-		for _, k := range kept[1:] {
-			if widths[k] > widths[widest] {
-				widest = k
+	return normal
+}
+
+var sha256Text = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// shortenHashes shortens the cells that hold a SHA-256 hash, because commands accept a prefix of such an ID. A first
+// column with another header than ID holds keys from the user's data, such as items, which commands need in full.
+func shortenHashes(rows [][]string) {
+	for _, row := range rows[1:] {
+		for k, text := range row {
+			isUserKey := k == 0 && rows[0][0] != "ID"
+			if !isUserKey && sha256Text.MatchString(text) {
+				row[k] = shortenText(text, hashShown)
 			}
 		}
-		if widths[widest] > minColumnWidth {
-			widths[widest]--
-			continue
-		}
-		if len(kept) == 2 {
-			return cutRows(rows, widths, kept)
-		}
-		kept = append(kept[:len(kept)-2], last)
 	}
-	widths[last] = min(longest, widths[last]+width-tableWidth(widths, kept)) // the last column gets any spare width
-	return cutRows(rows, widths, kept)
+}
+
+// A tableLayout says where each column of a table is printed.
+type tableLayout struct {
+	width  int   // of the terminal
+	beside []int // indexes of the columns that are printed side by side
+	below  []int // indexes of the columns that are printed below each row
+	widths []int // by column index
+}
+
+// chooseLayout places the first column, and beside it as many columns as have room for their minimum widths. The wrapped
+// columns share the spare width.
+func chooseLayout(rows [][]string, width int) tableLayout {
+	l := tableLayout{width: width, beside: []int{0}, widths: minColumnWidths(rows, width)}
+	spare := width - l.widths[0]
+	for _, k := range rankColumns(rows, l.widths) {
+		if needed := columnGap + l.widths[k]; needed <= spare {
+			l.beside = append(l.beside, k)
+			spare -= needed
+		} else {
+			l.below = append(l.below, k)
+		}
+	}
+	slices.Sort(l.beside)
+	slices.Sort(l.below)
+	full := columnWidths(rows)
+	for range spare {
+		for _, k := range l.beside {
+			if spare > 0 && l.widths[k] < full[k] {
+				l.widths[k]++
+				spare--
+			}
+		}
+	}
+	return l
+}
+
+// rankColumns returns the indexes of the columns after the first, narrowest first. Empty columns come last, because they
+// need no line below the rows.
+func rankColumns(rows [][]string, widths []int) []int {
+	var filled, empty []int
+	for k := 1; k < len(widths); k++ {
+		if isEmptyColumn(rows, k) {
+			empty = append(empty, k)
+		} else {
+			filled = append(filled, k)
+		}
+	}
+	slices.SortStableFunc(filled, func(a, b int) int { return widths[a] - widths[b] })
+	return append(filled, empty...)
 }
 
 // columnWidths returns the width of each column's longest text.
@@ -75,84 +128,105 @@ func columnWidths(rows [][]string) (widths []int) {
 			if k == len(widths) {
 				widths = append(widths, 0)
 			}
-			widths[k] = max(widths[k], utf8.RuneCountInString(text))
+			widths[k] = max(widths[k], textWidth(text))
 		}
 	}
 	return widths
 }
 
-func tableWidth(widths, kept []int) int {
-	all := columnGap * (len(kept) - 1)
-	for _, k := range kept {
-		all += widths[k]
-	}
-	return all
-}
-
-// cutRows returns only the columns with the given indexes, each truncated to its width.
-func cutRows(rows [][]string, widths, kept []int) [][]string {
-	cut := make([][]string, len(rows))
-	for r, row := range rows {
-		for _, k := range kept {
-			if k < len(row) {
-				cut[r] = append(cut[r], shortenText(row[k], widths[k]))
-			}
-		}
-	}
-	return cut
-}
-
-// shortenText truncates text to at most width characters. Truncated text ends in "…".
-func shortenText(text string, width int) string {
-	if utf8.RuneCountInString(text) <= width {
-		return text
-	}
-	return string([]rune(text)[:width-1]) + "…"
-}
-
-// wrapLastColumn word-wraps the second column of a two-column table onto additional rows, so that the table fits in
-// width. A width of 0 means no limit.
-func wrapLastColumn(rows [][]string, width int) [][]string {
+// minColumnWidths returns the minimum width at which each column is readable on a terminal of the given width.
+func minColumnWidths(rows [][]string, width int) []int {
 	widths := columnWidths(rows)
-	if width <= 0 || len(widths) != 2 {
-		return rows
+	for k, full := range widths {
+		word := longestWordWidth(rows, k)
+		if k == len(widths)-1 { // formatBeside makes room for a longer word, so that one path or URL does not move the column
+			word = min(word, width/2)
+		}
+		prose := min(full/wrappedLines, width/2)
+		widths[k] = min(full, width, max(minWrappedWidth, prose, word))
 	}
-	room := max(width-widths[0]-columnGap, minWrappedWidth)
-	var wrapped [][]string
+	return widths
+}
+
+func longestWordWidth(rows [][]string, column int) (width int) {
 	for _, row := range rows {
-		head := row[0]
-		for _, line := range wrapWords(row[1], room) {
-			wrapped = append(wrapped, []string{head, line})
-			head = ""
+		for word := range strings.FieldsSeq(row[column]) {
+			width = max(width, textWidth(word))
 		}
 	}
-	return wrapped
+	return width
 }
 
-// wrapWords word-wraps a text into lines of at most width characters. A longer word gets its own line. The result has
-// at least one line.
-func wrapWords(text string, width int) (lines []string) {
-	line := ""
-	for word := range strings.FieldsSeq(text) {
-		if line != "" && utf8.RuneCountInString(line+" "+word) > width {
-			lines = append(lines, line)
-			line = ""
-		}
-		line = strings.TrimSpace(line + " " + word)
+// formatBeside returns the lines of a row's cells that are printed side by side.
+func (l tableLayout) formatBeside(row []string) (lines []string) {
+	cells := make([][]string, len(row))
+	height := 0
+	for _, k := range l.beside {
+		cells[k] = wrapCell(row[k], l.widths[k])
+		height = max(height, len(cells[k]))
 	}
-	return append(lines, line)
+	for n := range height {
+		line := ""
+		start := 0
+		for _, k := range l.beside {
+			if n < len(cells[k]) && cells[k][n] != "" {
+				text := cells[k][n]
+				indent := max(0, min(start, l.width-textWidth(text)))
+				if indent < start && line != "" { // a word that is too long for the last column gets its own line
+					lines = append(lines, line)
+					line = ""
+				}
+				line += strings.Repeat(" ", indent-textWidth(line)) + text
+			}
+			start += l.widths[k] + columnGap
+		}
+		lines = append(lines, line)
+	}
+	return lines
 }
 
-// wrapText word-wraps the paragraphs that are wider than width. A width of 0 means no limit. Paragraphs with indented
-// lines or aligned columns are left unchanged.
-func wrapText(text string, width int) string {
-	paragraphs := strings.Split(text, "\n\n")
-	for k, all := range paragraphs {
-		prose := strings.Trim(all, "\n")
-		isWide := slices.ContainsFunc(strings.Split(prose, "\n"), func(line string) bool { return utf8.RuneCountInString(line) > width })
-		if width > 0 && isWide && !strings.HasPrefix(prose, " ") && !strings.Contains(prose, "\n ") && !strings.Contains(prose, "  ") {
-			paragraphs[k] = strings.Replace(all, prose, strings.Join(wrapWords(prose, width), "\n"), 1)
+// wrapCell is like wrapWords, but keeps the spaces of a text that fits.
+func wrapCell(text string, width int) []string {
+	if textWidth(text) <= width {
+		return []string{text}
+	}
+	return wrapWords(text, width)
+}
+
+// formatBelow returns the lines of a row's cells that are printed below it, each after its header. It omits empty cells.
+func (l tableLayout) formatBelow(header, row []string) (lines []string) {
+	for _, k := range l.below {
+		if isEmptyCell(row[k]) {
+			continue
+		}
+		field := strings.TrimSpace(header[k]) + ": " + row[k]
+		if last := len(lines) - 1; last >= 0 && textWidth(lines[last])+columnGap+textWidth(field) <= l.width {
+			lines[last] += strings.Repeat(" ", columnGap) + field
+			continue
+		}
+		for _, line := range wrapCell(field, l.width-len(belowIndent)) {
+			lines = append(lines, belowIndent+line)
 		}
 	}
-	return strings.Join(paragraphs, "\n\n")
+	return lines
 }
+
+// nameEmptyColumns returns a note that names the columns for which formatBelow prints nothing, or nil if there are none.
+func (l tableLayout) nameEmptyColumns(rows [][]string) []string {
+	var names []string
+	for _, k := range l.below {
+		if isEmptyColumn(rows, k) {
+			names = append(names, strings.TrimSpace(rows[0][k]))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return wrapWords("(empty: "+strings.Join(names, ", ")+")", l.width)
+}
+
+func isEmptyColumn(rows [][]string, column int) bool {
+	return !slices.ContainsFunc(rows[1:], func(row []string) bool { return !isEmptyCell(row[column]) })
+}
+
+func isEmptyCell(text string) bool { return text == "" || text == "-" }

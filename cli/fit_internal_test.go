@@ -1,92 +1,148 @@
 package cli
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/support/seedtest"
 )
 
-func TestFitRows_ShrinksTableToTerminalWidth(t *testing.T) {
+func TestFitRows_WrapsTextAndMovesColumnsBelowRows(t *testing.T) {
 	t.Parallel()
-	rows := [][]string{
-		strings.Split("ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | REASON", " | "),
-		{"retrain-a1b2c3", "retrain", "running", "3/9", "0.7500", "5m07s ago", "waits for a worker with free cores"},
+	jobs := []string{
+		"ID | STATUS | NICKNAME | AUC | REASON",
+		"retrain-a1b2c3 | pending | calm-otter | - | waits for a worker with free cores",
+		"retrain-d4e5f6 | done | bold-heron | 0.7500 | -",
 	}
-	for width, want := range map[int]string{
-		0:   "ID,NAME,STATUS,EPOCH,VALID AUC,SUBMITTED,REASON;retrain-a1b2c3,retrain,running,3/9,0.7500,5m07s ago,waits for a worker with free cores",
-		200: "ID,NAME,STATUS,EPOCH,VALID AUC,SUBMITTED,REASON;retrain-a1b2c3,retrain,running,3/9,0.7500,5m07s ago,waits for a worker with free cores",
-		80:  "ID,NAME,STATUS,EPOCH,VALID AUC,SUBMITTED,REASON;retrain-a1b2c3,retrain,running,3/9,0.7500,5m07s ago,waits for a work…",
-		60:  "ID,NAME,STATUS,EPOCH,REASON;retrain-a1b2c3,retrain,running,3/9,waits for a worker…",
-		20:  "ID,REASON;retrain-a1b2c3,waits for a…",
+	hash := strings.Repeat("0123456789abcdef", 4)
+	for _, c := range []struct {
+		name  string
+		width int
+		rows  []string
+		want  string
+	}{
+		{name: "Fits", width: 81, rows: jobs, want: `
+ID              STATUS   NICKNAME    AUC     REASON
+retrain-a1b2c3  pending  calm-otter  -       waits for a worker with free cores
+retrain-d4e5f6  done     bold-heron  0.7500  -`},
+		{name: "Wraps", width: 74, rows: jobs, want: `
+ID              STATUS   NICKNAME    AUC     REASON
+retrain-a1b2c3  pending  calm-otter  -       waits for a worker with free
+                                             cores
+retrain-d4e5f6  done     bold-heron  0.7500  -`},
+		{name: "MovesLastColumn", width: 60, rows: jobs, want: `
+ID              STATUS   NICKNAME    AUC
+retrain-a1b2c3  pending  calm-otter  -
+    REASON: waits for a worker with free cores
+retrain-d4e5f6  done     bold-heron  0.7500`},
+		{name: "MovesWidestColumns", width: 31, rows: jobs, want: `
+ID              STATUS   AUC
+retrain-a1b2c3  pending  -
+    NICKNAME: calm-otter
+    REASON: waits for a worker
+    with free cores
+retrain-d4e5f6  done     0.7500
+    NICKNAME: bold-heron`},
+		{name: "JoinsMovedValues", width: 20, rows: []string{"ID | A | B", "retrain-a1b2c3d4e5 | 1 | 2"}, want: `
+ID
+retrain-a1b2c3d4e5
+    A: 1  B: 2`},
+		{name: "NamesEmptyColumn", width: 45, rows: []string{jobs[0], jobs[2]}, want: `
+ID              STATUS  NICKNAME    AUC
+retrain-d4e5f6  done    bold-heron  0.7500
+(empty: REASON)`},
+		{name: "MovesLongProse", width: 60, rows: []string{"ID | WHY", hash[:30] + " | " + strings.Repeat("word ", 19) + "end"}, want: `
+ID
+0123456789abcdef0123456789abcd
+    WHY: word word word word word word word word word word
+    word word word word word word word word word end`},
+		{name: "MakesRoomForLongWord", width: 70, rows: []string{"KEY | VALUE", "dataset | is " + hash, "students | 12"}, want: `
+KEY       VALUE
+dataset   is
+      ` + hash + `
+students  12`},
+		{name: "ShortensHash", width: 70, rows: []string{"ID | NAME", hash + " | log.csv"}, want: `
+ID                NAME
+0123456789abcde…  log.csv`},
+		{name: "KeepsHashThatFits", width: 73, rows: []string{"ID | NAME", hash + " | log.csv"}, want: `
+ID                                                                NAME
+` + hash + `  log.csv`},
+		{name: "KeepsHashOfUser", width: 70, rows: []string{"ITEM | CORRECT", hash + " | 50 %"}, want: `
+ITEM
+` + hash + `
+    CORRECT: 50 %`},
+		{name: "CountsWideCharacters", width: 80, rows: []string{"SKILL | AUC", "分数加法 | 0.7", "  sums | 0.8"}, want: `
+SKILL     AUC
+分数加法  0.7
+  sums    0.8`},
+		{name: "AcceptsShortRowsAndLineBreaks", width: 80, rows: []string{"TO | RESULT", "mail | 550\nrefused", "hook"}, want: `
+TO    RESULT
+mail  550 refused
+hook`},
 	} {
-		var lines []string
-		for _, row := range fitRows(rows, width) {
-			lines = append(lines, strings.Join(row, ","))
-		}
-		if d := cmp.Diff(want, strings.Join(lines, ";")); d != "" {
-			t.Errorf("%d columns: %s", width, d)
-		}
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			var rows [][]string
+			for _, row := range c.rows {
+				rows = append(rows, strings.Split(row, " | "))
+			}
+			want := strings.Split(c.want, "\n")[1:]
+			if d := cmp.Diff(want, fitRows(rows, c.width)); d != "" {
+				t.Errorf("lines (-want +got):\n%s", d)
+			}
+		})
 	}
 }
 
-func TestFitRows_KeepsPrefixOfLongHashes(t *testing.T) {
+func TestFitRows_LosesNoWordOfRandomTables(t *testing.T) {
 	t.Parallel()
-	rows := [][]string{{"ID", "NAME"}, {strings.Repeat("0123456789abcdef", 4), "log.csv"}}
-	if got := fitRows(rows, 60)[1]; got[0] != "0123456789abcde…" || got[1] != "log.csv" {
-		t.Errorf("got %q", got)
-	}
-	if d := cmp.Diff(rows, fitRows(rows, 80)); d != "" {
-		t.Error(d)
-	}
-}
-
-func TestWrapLastColumn_BreaksBetweenWords(t *testing.T) {
-	t.Parallel()
-	rows := [][]string{{"--a", "say why the job is to end, for the record"}, {"--bcd", "short"}}
-	want := [][]string{{"--a", "say why the job is to"}, {"", "end, for the record"}, {"--bcd", "short"}}
-	if d := cmp.Diff(want, wrapLastColumn(rows, 30)); d != "" {
-		t.Error(d)
-	}
-}
-
-// fitRows can shrink any table to any width that has room for the first column and one more column of minimum width.
-func TestFitRows_FitsRandomTables(t *testing.T) {
-	t.Parallel()
-	const seed = 21
-	random := rand.New(rand.NewPCG(seed, 0))
-	for range 2000 {
-		columns := 2 + random.IntN(8)
-		rows := make([][]string, 1+random.IntN(5))
+	random := rand.New(rand.NewPCG(seedtest.Seed(t), 0))
+	for range 300 {
+		columns := 1 + random.IntN(10)
+		rows := make([][]string, 1+random.IntN(4))
 		for r := range rows {
-			for range columns {
-				rows[r] = append(rows[r], strings.Repeat("ä", random.IntN(40)))
+			for k := range columns {
+				var words []string
+				for n := range 1 + random.IntN(2)*random.IntN(12) {
+					letter := []string{"a", "ä", "学"}[random.IntN(3)]
+					words = append(words, fmt.Sprintf("%d.%d.%d", r, k, n)+strings.Repeat(letter, random.IntN(1+random.IntN(40))))
+				}
+				rows[r] = append(rows[r], strings.Join(words, " "))
 			}
 		}
-		width := columnWidths(rows)[0] + columnGap + minColumnWidth + random.IntN(100)
-		fitted := fitRows(rows, width)
-		widths := columnWidths(fitted)
-		all := make([]int, len(widths))
-		for k := range all {
-			all[k] = k
-		}
-		if got := tableWidth(widths, all); got > width || len(fitted) != len(rows) || fitted[0][0] != rows[0][0] {
-			t.Fatalf("seed %d: %d wide, want at most %d: %q", seed, got, width, rows)
+		width := 1 + random.IntN(160)
+		screen := strings.Join(fitRows(rows, width), "\n")
+		checkScreen(t, screen, width, slices.Concat(rows...))
+		if t.Failed() {
+			return
 		}
 	}
 }
 
-func TestHelp_WrapsProseBetweenWords(t *testing.T) {
-	t.Parallel()
-	const text = "\nWhat a person\nreads in a terminal.\n\nFor zsh:  a column that is wide\n\n  cohort job run train.yaml\n\nshort\nlines\n"
-	for width, want := range map[int]string{
-		0: text, 40: text,
-		16: "\nWhat a person\nreads in a\nterminal.\n\nFor zsh:  a column that is wide\n\n  cohort job run train.yaml\n\nshort\nlines\n",
-		4:  "\nWhat\na\nperson\nreads\nin a\nterminal.\n\nFor zsh:  a column that is wide\n\n  cohort job run train.yaml\n\nshort\nlines\n",
-	} {
-		if d := cmp.Diff(want, wrapText(text, width)); d != "" {
-			t.Errorf("%d columns: %s", width, d)
+// checkScreen checks that a screen shows every word of the texts, and that only lines with a single word exceed its width.
+func checkScreen(t *testing.T, screen string, width int, texts []string) {
+	t.Helper()
+	for line := range strings.Lines(screen) {
+		if got := textWidth(line); got > width && len(strings.Fields(line)) > 1 {
+			t.Errorf("a line is %d wide, want at most %d:\n%s", got, width, screen)
+			return
 		}
+	}
+	shown := map[string]int{}
+	for word := range strings.FieldsSeq(screen) {
+		shown[strings.Trim(word, ":,()")]++
+	}
+	for word := range strings.FieldsSeq(strings.Join(texts, " ")) {
+		word = strings.Trim(word, ":,()")
+		if shown[word] == 0 {
+			t.Errorf("%q is missing:\n%s", word, screen)
+			return
+		}
+		shown[word]--
 	}
 }

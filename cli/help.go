@@ -56,7 +56,8 @@ func (p *program) help(c *call) error {
 		if k > 0 {
 			p.printf("\n")
 		}
-		if err := p.printTable(s.title, wrapLastColumn(s.rows, width)); err != nil {
+		p.printf("%s\n", s.title)
+		if err := p.printAligned(wrapLastColumn(s.rows, width)); err != nil {
 			return err
 		}
 	}

@@ -72,12 +72,19 @@ func (p *program) printTable(header string, rows [][]string) error {
 	return p.printRows(append([][]string{strings.Split(header, " | ")}, rows...))
 }
 
-// printRows prints rows with aligned columns, fitted to the terminal's width.
+// printRows prints rows, of which the first is the header, with aligned columns. On a terminal, it fits them to the width.
 func (p *program) printRows(rows [][]string) error {
-	return p.printAligned(fitRows(rows, terminalWidth(p.out.w)))
+	width := terminalWidth(p.out.w)
+	if width == 0 {
+		return p.printAligned(rows)
+	}
+	if _, err := io.WriteString(p.out, strings.Join(fitRows(rows, width), "\n")+"\n"); err != nil {
+		return fmt.Errorf("print: %w", err)
+	}
+	return nil
 }
 
-// printAligned writes rows with aligned columns, at their full width.
+// printAligned writes rows with aligned columns, at their full width. Commands use printRows or printTable instead.
 func (p *program) printAligned(rows [][]string) error {
 	w := tabwriter.NewWriter(p.out, 0, 0, 2, ' ', 0)
 	var lines []string

@@ -9,13 +9,12 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// printGates prints the gates of an evaluation, which may be nil. It wraps the explanations instead of truncating them,
-// because they end with the advice.
+// printGates prints the gates of an evaluation, which may be nil.
 func (p *program) printGates(e *wire.Evaluation) error {
 	if e == nil || len(e.Gates) == 0 {
 		return nil
 	}
-	rows := [][]string{{"GATE", "PASSES", "WHY"}}
+	var rows [][]string
 	for _, g := range e.WithGateSummaries().Gates {
 		row := []string{g.Name, yesOrNo(g.Pass), oneLine(g.Text)}
 		if g.Name == "first_answers" && !g.Pass { // no key of a job file has this gate's name
@@ -26,12 +25,8 @@ func (p *program) printGates(e *wire.Evaluation) error {
 		}
 		rows = append(rows, row)
 	}
-	nameWidth := columnWidths(rows)[0] + columnGap
-	for k, row := range rows { // wrapLastColumn takes two columns
-		rows[k] = []string{fmt.Sprintf("%-*s%s", nameWidth, row[0], row[1]), row[2]}
-	}
 	p.printf("\n")
-	return p.printAligned(wrapLastColumn(rows, terminalWidth(p.out.w)))
+	return p.printTable("GATE | PASSES | WHY", rows)
 }
 
 // referToGates adds the command that prints the gates' table to an error that names a version's failed gates. It also removes

@@ -53,7 +53,7 @@ var linkedModules = map[string]string{
 	"github.com/leesper/go_rng":                 "of gorgonia",
 	"github.com/mattn/go-colorable":             "of the log of Raft",
 	"github.com/mattn/go-isatty":                "of the log of Raft",
-	"github.com/mattn/go-runewidth":             "of the progress bars",
+	"github.com/mattn/go-runewidth":             "the width of text in a terminal",
 	"github.com/miekg/dns":                      "of memberlist",
 	"github.com/minio/highwayhash":              "of NATS",
 	"github.com/minio/sio":                      "encryption at rest",
