@@ -48,6 +48,10 @@ retrain-a1b2c3  pending  -
     with free cores
 retrain-d4e5f6  done     0.7500
     NICKNAME: bold-heron`},
+		{name: "PrefersNarrowColumn", width: 22, rows: []string{"ID | ITEM | CORRECT", "ada | fractions-1 | true"}, want: `
+ID   CORRECT
+ada  true
+    ITEM: fractions-1`},
 		{name: "JoinsMovedValues", width: 20, rows: []string{"ID | A | B", "retrain-a1b2c3d4e5 | 1 | 2"}, want: `
 ID
 retrain-a1b2c3d4e5
