@@ -108,7 +108,7 @@ func TestApply_RejectsInvalidDirectories(t *testing.T) {
 		"the deployment of m is also defined in":   {"a.yaml": "deployment: {model: m}", "b.yaml": "deployment: {model: m}"},
 		"alerts.receivers[0]":                      {"a.yaml": "alerts: {receivers: [{name: chat, kind: webhook}]}"},
 		"a.yaml:2: ":                               {"a.yaml": "name: x\nkind: ["},
-		"a.yaml: the file is larger than 1048576 ": {"a.yaml": strings.Repeat("#", 1<<20+1)},
+		"a job file has at most":                   {"a.yaml": strings.Repeat("#", 1<<20+1)},
 	} {
 		o := cohort(t, "", nil, "apply", "-f", writeDir(t, files), "--addr", "127.0.0.1:1")
 		if o.code != 1 || !strings.Contains(o.err, want) || !strings.Contains(o.err, "nothing was changed") {

@@ -3,13 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/jobtext"
 	"cohort/coordinator/jobfile"
 )
 
@@ -46,10 +45,10 @@ func (p *program) readJobText(c *cli.Context) (f jobText, err error) {
 	f = jobText{name: c.Args().First(), set: c.StringSlice("set")}
 	if f.name == "-" {
 		f.name = "standard input"
-		f.text, err = io.ReadAll(io.LimitReader(p.in, jobfile.MaxSpecBytes+1))
+		f.text, err = jobtext.Read(f.name, p.in)
 	} else {
 		f.dir = filepath.Dir(f.name)
-		f.text, err = readLimited(f.name)
+		f.text, err = jobtext.ReadFile(f.name)
 	}
 	if err != nil {
 		return f, fmt.Errorf("read job file: %w", err)
@@ -78,13 +77,4 @@ func (p *program) parseJob(ctx context.Context, f jobText) (jobfile.Spec, error)
 		p.printWarnings(jobfile.SubmissionWarnings(f.text, time.Now(), f.set...))
 	}
 	return spec, err
-}
-
-func readLimited(path string) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close() //nolint:errcheck // read only
-	return io.ReadAll(io.LimitReader(f, jobfile.MaxSpecBytes+1))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 
+	"cohort/cli/jobtext"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
@@ -16,7 +17,7 @@ import (
 // the default one, the returned job reads no items, and the result dropped is true.
 func (f jobText) parse(ctx context.Context, set []string) (spec jobfile.Spec, dropped bool, err error) {
 	if spec, err = jobfile.ParseSpec(f.name, f.text, set...); err != nil {
-		return spec, false, err
+		return spec, false, jobtext.ExplainError(f.text, err)
 	}
 	if without, ok := jobfile.WithoutAssumedItem(f.name, f.text, set...); ok && lacksItemColumn(ctx, spec.Data, f.dir) {
 		return without, true, nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -120,10 +121,25 @@ func (c *call) step(word string) error {
 		names = append(names, b.Name)
 	}
 	hint := "known: " + strings.Join(names, ", ")
-	if near := jobfile.Nearest(word, names); near != "" {
+	if near := cmp.Or(findCommandByVerb(c.subcommands(), word), jobfile.Nearest(word, names)); near != "" {
 		hint = fmt.Sprintf("did you mean %q?", c.name()+" "+near)
 	}
 	return usagef("unknown command %q; %s", c.name()+" "+word, hint)
+}
+
+// findCommandByVerb returns the name of the only command whose summary begins with verb, or "". For example, the summary of
+// "job run" begins with "submit".
+func findCommandByVerb(commands []*cli.Command, verb string) string {
+	var names []string
+	for _, c := range commands {
+		if strings.HasPrefix(c.Usage, verb+" ") {
+			names = append(names, c.Name)
+		}
+	}
+	if len(names) != 1 {
+		return ""
+	}
+	return names[0]
 }
 
 // flag parses the flag w. rest holds the words after w, and the flag may take the first of them as its value. It

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"cohort/cli/jobtext"
 	"cohort/coordinator/jobfile"
 )
 
@@ -86,12 +86,9 @@ func listFiles(path string) (paths []string, err error) {
 
 // add reads one file. Its top-level keys determine whether it declares alerts, a deployment or a schedule.
 func (f *Directory) add(path string) error {
-	text, err := os.ReadFile(path)
+	text, err := jobtext.ReadFile(path)
 	if err != nil {
 		return err
-	}
-	if len(text) > jobfile.MaxSpecBytes {
-		return fmt.Errorf("the file is larger than %d bytes", jobfile.MaxSpecBytes)
 	}
 	keys := map[string]yaml.Node{}
 	_ = yaml.Unmarshal(text, &keys) // the parsers below report syntax errors
@@ -112,7 +109,7 @@ func (f *Directory) add(path string) error {
 	}
 	f.schedules = append(f.schedules, scheduleFile{path, spec})
 	f.addWarnings(path, jobfile.SubmissionWarnings(text, time.Now()))
-	return err
+	return jobtext.ExplainError(text, err)
 }
 
 func (f *Directory) addWarnings(path string, warnings []string) {
