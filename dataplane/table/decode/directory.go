@@ -82,6 +82,7 @@ func newDirectoryReader(ctx context.Context, dir *File, names [schema.NumFields]
 	r := &directoryReader{ctx: ctx, names: dir.allNames(names), earlier: dir.directory.Earlier}
 	for _, f := range dir.directory.Files {
 		f.onHeader = dir.onHeader
+		f.listed = dir.listed
 		f.Keys = dir.Keys
 		f.names = dir.names
 		f.skipped = dir.skipped

@@ -68,14 +68,20 @@ func (f *File) decodeSheet(s *sender, rows *sheetRows, isFirst bool) error {
 	if f.lacksHeader(rows.header(), s.names) {
 		rows.headerRow-- // the sheet has no header, so its first row is data
 	}
-	sheet := *f
-	for _, row := range rows.above {
-		sheet.noteAboveHeader(row.cells)
-	}
+	sheet := f.withRowsAbove(rows)
 	if !isFirst {
 		sheet.Name += "/" + rows.sheet.Name()
 	}
 	return sheet.decodeTable(s, rows, func() string { return "Excel workbook" })
+}
+
+// withRowsAbove returns a copy of f that knows the rows above a sheet's header.
+func (f *File) withRowsAbove(rows *sheetRows) *File {
+	sheet := *f
+	for _, row := range rows.above {
+		sheet.noteAboveHeader(row.cells)
+	}
+	return &sheet
 }
 
 // explainSheet handles a workbook in which no sheet has the mapped columns. It decodes the sheet that most resembles
@@ -101,7 +107,7 @@ func (f *File) explainSheet(s *sender, c *spooled) error {
 	if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 		return f.textError(rows.number(), err)
 	}
-	err = f.decodeTable(s, rows, func() string { return "" })
+	err = f.withRowsAbove(rows).decodeTable(s, rows, func() string { return "" })
 	input, isInput := errors.AsType[*dataplane.InputError](err)
 	if isInput && len(sheets) > 1 {
 		input.Text = schema.EndSentence(input.Text) + " " + describeSheets(book.Name(), sheets)

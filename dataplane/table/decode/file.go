@@ -36,9 +36,10 @@ type File struct {
 	// header, and a last row of totals. The caller must name the columns, and must not pass their positions.
 	SingleTable bool
 
-	aboveHeader [][]string // the rows above the table's header, if SingleTable is set
+	aboveHeader [][]string // the rows above the table's header
 
-	inspected *Table // if set, receives the sheets of a workbook; see Inspect
+	inspected *Table    // if set, receives the sheets of a workbook; see Inspect
+	listed    *[]string // if set, receives the columns that an error should list; see Inspect
 
 	onHeader func([]string)           // if set, receives the column names, and decoding stops; see Header
 	Keys     [schema.NumFields]string // job file keys that name the columns, for messages; the default is data.columns

@@ -21,6 +21,7 @@ type Table struct {
 	Sheets []string // all sheets of the workbook
 
 	wanted []string // columns that the user has named
+	listed []string // columns that DescribeColumns lists; see File.likelyHeader
 }
 
 // Inspect is like Header, but also says which sheet of a workbook has the header. If the columns of no sheet are
@@ -28,14 +29,18 @@ type Table struct {
 func Inspect(ctx context.Context, f File, wanted []string) (t Table, err error) {
 	t.wanted = wanted
 	f.inspected = &t
+	f.listed = &t.listed
 	header, err := Header(ctx, f)
 	t.Header = header
+	if t.listed == nil {
+		t.listed = header
+	}
 	return t, err
 }
 
 // DescribeColumns returns sentences that list the table's columns and the other sheets.
 func (t *Table) DescribeColumns() string {
-	text := "The file has these columns: " + strings.Join(t.Header, ", ")
+	text := "The file has these columns: " + strings.Join(t.listed, ", ")
 	if len(t.Sheets) > 1 {
 		text = schema.EndSentence(text) + " " + describeSheets(t.Sheet, t.Sheets)
 	}

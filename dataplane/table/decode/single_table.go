@@ -78,14 +78,15 @@ func hasUnsplitStudent(row []string, names [schema.NumFields]string) bool {
 }
 
 func (f *File) noteAboveHeader(row []string) {
-	if f.SingleTable {
-		f.aboveHeader = append(f.aboveHeader, row)
-	}
+	f.aboveHeader = append(f.aboveHeader, row)
 }
 
 // checkAboveHeader returns an error if the student column has an ID above the header, as it does after sorting a whole column.
 // A title is either several words, or a word without a digit or an @.
 func (f *File) checkAboveHeader(header []string, names [schema.NumFields]string) error {
+	if !f.SingleTable {
+		return nil
+	}
 	index := detect.MatchColumn(names[schema.FieldStudent], header)
 	for _, row := range f.aboveHeader {
 		if index < 0 || index >= len(row) {

@@ -143,6 +143,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	if err := f.checkHeaderEncoding(header, s.names); err != nil {
 		return err
 	}
+	f.noteLikelyHeader(header, s.names)
 	if err := f.deliverHeader(header); err != nil {
 		return err
 	}
@@ -153,7 +154,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	t := &tableDecoder{file: f, rows: rows, w: newBatchBuilder(s, f)}
 	t.w.semicolons = isText && text.Separator == ';'
 	if err := t.useHeader(header); err != nil {
-		return err
+		return f.explainHeader(header, s.names, err)
 	}
 
 	// Without a header of its own, the table's first row is data.
