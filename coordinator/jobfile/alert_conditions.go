@@ -58,7 +58,8 @@ const (
 	//
 	// No immediate action is needed. Find the cause with `cohort deploy status MODEL` before you deploy the next version.
 	WhenRolledBack = "model-rolled-back"
-	// WhenWrongKey fires when questions probably have a wrong answer key, in a model that is serving.
+	// WhenWrongKey fires when questions probably have a wrong answer key, in a model that is serving. It counts only each
+	// student's first answer to a question.
 	//
 	// Check each question, then run `cohort model resolve NAME ITEM` with `--wrong-key` or `--sound`. See `cohort docs items`.
 	WhenWrongKey = "wrong-key"

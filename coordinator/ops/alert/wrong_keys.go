@@ -51,7 +51,8 @@ func adviseOnWrongKeys(model string, items []string) string {
 	if len(items) == 1 && plainItem.MatchString(items[0]) {
 		item = items[0]
 	}
-	return fmt.Sprintf("See the evidence on the web UI's Questions screen (#/items?model=%s), or with \"cohort model items %s\". "+
+	return fmt.Sprintf("The check counts only each student's first answer to a question. "+
+		"See the evidence on the web UI's Questions screen (#/items?model=%s), or with \"cohort model items %s\". "+
 		"If a key was wrong, correct it and run \"cohort model resolve %[2]s %[3]s --wrong-key\". "+
 		"Otherwise run \"cohort model resolve %[2]s %[3]s --sound\"", url.QueryEscape(model), model, item)
 }

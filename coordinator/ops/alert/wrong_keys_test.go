@@ -27,6 +27,7 @@ func TestWrongKey_SummarizesTheItemsOfAModel(t *testing.T) {
 	w.facts.WrongKeys = map[string][]string{"algebra": {"q7"}}
 	w.look()
 	w.expectText("item q7 of model algebra", "#/items?model=algebra", "cohort model resolve algebra q7 --wrong-key", "cohort model resolve algebra q7 --sound")
+	w.expectText("first answer")
 
 	w.facts.WrongKeys["algebra"] = []string{"q$(7)"}
 	w.after(time.Minute)
