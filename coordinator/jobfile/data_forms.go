@@ -122,6 +122,9 @@ func (s DataSpec) Section() (string, error) {
 	if err := all.Encode(s); err != nil {
 		return "", fmt.Errorf("encode the data section: %w", err)
 	}
+	if err := writeWrongValues(&all, s.Columns.Correct); err != nil {
+		return "", fmt.Errorf("encode the data section: %w", err)
+	}
 	defaults := yaml.Node{}
 	d := DefaultSpec().Data
 	d.Columns = Columns{}

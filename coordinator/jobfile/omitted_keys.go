@@ -21,11 +21,14 @@ func (s Spec) omittedKeys() (paths [][]string) {
 	return paths
 }
 
-// withoutKeys returns the specification as a YAML mapping that lacks the keys with the given paths.
-func (s Spec) withoutKeys(paths [][]string) (*yaml.Node, error) {
+// encodeWithout returns the specification as a YAML mapping that lacks the keys with the given paths.
+func (s Spec) encodeWithout(paths [][]string) (*yaml.Node, error) {
 	var root yaml.Node
 	if err := root.Encode(s); err != nil {
 		return nil, err //nolint:wrapcheck // Text wraps it
+	}
+	if err := writeWrongValues(fieldAt(&root, "data"), s.Data.Columns.Correct); err != nil {
+		return nil, err
 	}
 	for _, path := range paths {
 		section := fieldAt(&root, path[:len(path)-1]...)

@@ -87,9 +87,9 @@ func ParseStrict(file string, text []byte, into any) error {
 // out, except possibly that of train.epochs (see Spec.DefaultEpochs). A job of kind features has no sections model and train.
 func (s Spec) Text() (string, error) {
 	var file any = s
-	if omitted := s.omittedKeys(); omitted != nil {
+	if omitted := s.omittedKeys(); omitted != nil || len(s.Data.Columns.Correct.AlsoWrong) > 0 {
 		var err error
-		if file, err = s.withoutKeys(omitted); err != nil {
+		if file, err = s.encodeWithout(omitted); err != nil {
 			return "", fmt.Errorf("write job file: %w", err)
 		}
 	}

@@ -142,18 +142,20 @@ func (d *decoder) checkSource(path, value, prefix string) {
 
 func (d *decoder) checkCorrect(c Correct) {
 	const path = "data.columns.correct"
+	wrong := wrongValues(c)
 	switch {
+	case d.bad[wrongKey]: // already reported
 	case (c.Right == "") != (c.Wrong == ""):
-		d.errorAt(path, "needs both \"right\" and \"wrong\"; omit both if the column contains 0 and 1")
+		d.errorAt(path, `needs both "right" and "wrong", which can be a list; omit both if the column contains 0 and 1`)
 	case c.Right != "" && c.Equals != "":
 		d.errorAt(path, "sets both \"right\" and \"equals\"; set only one of them")
 	case c.Threshold < 0:
 		d.errorAt(path, "has threshold %v; the threshold is the minimum score that counts as correct and must be greater than 0", c.Threshold)
-	case c.Right != "" && c.Right == c.Wrong:
+	case c.Right != "" && slices.Contains(wrong, c.Right):
 		d.errorAt(path, "uses %q for both \"right\" and \"wrong\"", c.Right)
 	}
 	for _, v := range c.Drop {
-		if v != "" && (v == c.Right || v == c.Wrong) {
+		if v != "" && (v == c.Right || slices.Contains(wrong, v)) {
 			d.errorAt(path, "lists %q under \"drop\", but it is also the value of \"right\" or \"wrong\"", v)
 		}
 	}

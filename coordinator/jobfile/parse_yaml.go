@@ -219,6 +219,10 @@ func (d *decoder) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 			continue
 		}
 		d.lines[full] = key.Line
+		if full == wrongKey && v.Type() == reflect.TypeFor[Correct]() {
+			d.decodeWrongValues(child, v.Addr().Interface().(*Correct))
+			continue
+		}
 		d.decodeValue(child, f, full)
 	}
 }

@@ -21,6 +21,7 @@ func (s Spec) Settings() (map[string]any, error) {
 	}
 	all := map[string]any{}
 	addSettings(all, "", sections)
+	joinWrongValues(all)
 	return all, nil
 }
 

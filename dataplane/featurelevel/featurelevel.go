@@ -406,4 +406,6 @@ const (
 	BalancedEvaluations = 27
 	// CheckedGPUs reserves memory for the step that a training task computes on the CPU to check its GPU.
 	CheckedGPUs = 27
+	// WrongValues lets data.columns.correct.wrong list several values.
+	WrongValues = 27
 )

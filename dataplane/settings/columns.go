@@ -86,8 +86,8 @@ type Correct struct {
 	Column string `json:"column" yaml:"column"`
 	// Right is the value that marks a correct answer.
 	Right string `json:"right,omitempty" yaml:"right"`
-	// Wrong is the value that marks an incorrect answer. With `equals` and without the key `right`, `wrong: ""` makes an empty
-	// answer incorrect.
+	// Wrong is the value that marks an incorrect answer. A job file can list several, as in `[Wrong Answer, Runtime Error]`.
+	// With `equals` and without the key `right`, `wrong: ""` makes an empty answer incorrect.
 	Wrong string `json:"wrong,omitempty" yaml:"wrong"`
 	// Drop lists values of the correctness column. Rows with one of these values are skipped.
 	Drop []string `json:"drop,omitempty" yaml:"drop"`
@@ -98,6 +98,8 @@ type Correct struct {
 	Threshold float64 `json:"threshold,omitempty" yaml:"threshold,omitempty"`
 	// EmptyIsWrong is true if the job file has `equals` and `wrong: ""`.
 	EmptyIsWrong bool `json:"empty_is_wrong,omitempty" yaml:"-"`
+	// AlsoWrong has the values after the first, if the job file lists several under `wrong`.
+	AlsoWrong []string `json:"also_wrong,omitempty" yaml:"-"`
 }
 
 // DefaultColumns returns the columns of the ASSISTments logs.

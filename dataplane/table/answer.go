@@ -169,19 +169,25 @@ func (m *Mapper) emptyAnswer() *schema.Fault {
 // compareAnswer compares an answer with the job file's words for right and wrong. An exact match takes precedence over
 // a case-insensitive match.
 func (m *Mapper) compareAnswer(text string) (right bool, dropReason string, fault *schema.Fault) {
-	c := m.c.Correct
+	c := &m.c.Correct
 	switch {
 	case text == c.Right:
 		return true, "", nil
-	case text == c.Wrong:
-		return false, "", nil
-	case m.Rules.Before(schema.FormRules) || strings.EqualFold(c.Right, c.Wrong): // only an exact match counts
-	case strings.EqualFold(text, c.Right):
-		return true, "", nil
-	case strings.EqualFold(text, c.Wrong):
+	case text == c.Wrong, slices.Contains(c.AlsoWrong, text):
 		return false, "", nil
 	}
-	return false, "", m.fault(schema.FieldCorrect, "the value is neither %q (right) nor %q (wrong)", c.Right, c.Wrong)
+
+	resembles := func(word string) bool { return strings.EqualFold(text, word) }
+	resemblesRight := resembles(c.Right)
+	resemblesWrong := resembles(c.Wrong) || slices.ContainsFunc(c.AlsoWrong, resembles)
+	if resemblesRight != resemblesWrong && !m.Rules.Before(schema.FormRules) {
+		return resemblesRight, "", nil
+	}
+	wrong := []string{strconv.Quote(c.Wrong)}
+	for _, word := range c.AlsoWrong {
+		wrong = append(wrong, strconv.Quote(word))
+	}
+	return false, "", m.fault(schema.FieldCorrect, "the value is neither %q (right) nor %s (wrong)", c.Right, strings.Join(wrong, ", "))
 }
 
 // parseCredit parses partial credit and reports whether it is valid. If threshold is 0 (not set), the credit must be

@@ -60,7 +60,8 @@ func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 	case f == schema.FieldCorrect && cell == "" && m.c.Correct.Equals != "":
 		return `to count them as incorrect, set wrong: "" and omit the key right`
 	case f == schema.FieldCorrect && cell != "":
-		return "to skip such rows, list the value in data.columns.correct.drop"
+		return "data.columns.correct.wrong can list several failures, as in [A, B]. Use data.columns.correct.drop only " +
+			"for rows that are not graded answers"
 	case strings.Contains(reason, "data.columns."):
 		return ""
 	case reason == reword.Stored(notCompactText):

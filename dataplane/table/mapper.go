@@ -390,7 +390,7 @@ func isShortened(id string) bool {
 // as missing.
 func (m *Mapper) isConfiguredAnswer(s string) bool {
 	c := m.c.Correct
-	return s != "" && (s == c.Right || s == c.Wrong || slices.Contains(c.Drop, s))
+	return s != "" && (s == c.Right || s == c.Wrong || slices.Contains(c.AlsoWrong, s) || slices.Contains(c.Drop, s))
 }
 
 // parseOrder parses a whole number that orders events of equal time. An empty text is 0.

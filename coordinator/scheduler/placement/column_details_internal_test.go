@@ -37,3 +37,17 @@ func TestCheckFeatureLevel_GatesEmptyWrongAndQuotedTables(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckFeatureLevel_GatesSeveralWrongValues(t *testing.T) {
+	const text = "name: a\nkind: import\ndata: {events: a.csv, columns: {correct: {column: verdict, right: AC, wrong: [WA, RE]}}}"
+	spec, err := jobfile.ParseSpec("job.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if checkFeatureLevel(spec, featurelevel.WrongValues-1) == nil {
+		t.Error("got no error before the upgrade, want an error")
+	}
+	if err := checkFeatureLevel(spec, featurelevel.WrongValues); err != nil {
+		t.Errorf("got %v after the upgrade, want no error", err)
+	}
+}

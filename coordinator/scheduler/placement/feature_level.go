@@ -48,6 +48,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{spec.Data.HasForms() || spec.Source.HasForms(), featurelevel.DataForms, `some keys under "data" or "source" require`},
 		{spec.Data.HasNames(), featurelevel.LocalTimes, `some keys under "data" or "source" require`},
 		{columns.Correct.EmptyIsWrong, featurelevel.UniformSources, `data.columns.correct with equals and wrong: "" requires`},
+		{len(columns.Correct.AlsoWrong) > 0, featurelevel.WrongValues, "a list in data.columns.correct.wrong requires"},
 		{columns.IDUnique != nil, featurelevel.StoredRecords, "data.columns.id_unique requires"},
 		{spec.HasExtendedTableName(), featurelevel.UniformSources, "this form of source.postgres.table requires"},
 		{spec.Data.HasEpoch(), featurelevel.PlatformExports, "data.columns.time_unit with an epoch requires"},
