@@ -23,6 +23,7 @@ func TestMissingColumn_ListsTheRealHeader(t *testing.T) {
 		"workbook":           {mergedWorkbook(t, rolesLog, ""), roles},
 		"title":              {"Report,,,,\nClass,seven,spring\n" + rolesLog, roles},
 		"row without digits": {"who,role,what,how,nth\nann,learner,sums,correct,first\n", roles},
+		"dated title":        {"Exported,2025-01-01,by,the,office\nwho,role,topic,how,nth\nann,tutor,sums,1,1\n", "The file has who, role"},
 		"three names":        {"who,role,what,how,nth\nann,learner,question,correct,1\n", roles},
 		"one real column":    {"learner,kind,what,how,nth\nann,question,topic,1,1\n", "The file has learner, kind"},
 		"two header rows":    {"Person,Task,Area,Grade,Clock\nlearner,question,topic,how,nth\nann,q,sums,1,1\n", "The file has learner, question"},
