@@ -26,7 +26,7 @@ func TestMissingColumn_ListsTheRealHeader(t *testing.T) {
 		"dated title":        {"Exported,2025-01-01,by,the,office\nwho,role,topic,how,nth\nann,tutor,sums,1,1\n", "The file has who, role"},
 		"three names":        {"who,role,what,how,nth\nann,learner,question,correct,1\n", roles},
 		"one real column":    {"learner,kind,what,how,nth\nann,question,topic,1,1\n", "The file has learner, kind"},
-		"two header rows":    {"Person,Task,Area,Grade,Clock\nlearner,question,topic,how,nth\nann,q,sums,1,1\n", "The file has learner, question"},
+		"two header rows":    {"Who,Task,Area,Grade,Clock\nlearner,question,topic,how,nth\nann,q,sums,1,1\n", "The file has learner, question"},
 		"no header":          {"bo,tutor,sums,1,1\nann,tutor,sums,yes,last\nann,learner,sums,0,2\n", "do not look like column names"},
 	} {
 		t.Run(name, func(t *testing.T) {
