@@ -408,4 +408,6 @@ const (
 	CheckedGPUs = 27
 	// FirstDatasetNames keeps a dataset's name when a later job creates the same dataset.
 	FirstDatasetNames = 27
+	// WrongValues lets data.columns.correct.wrong list several values.
+	WrongValues = 27
 )
