@@ -52,8 +52,8 @@ func tuneParameter(name string, d jobfile.TuneDomain) tune.Param {
 	p := tune.Param{Name: name, Step: d.Step, Log: d.Log, Int: d.Int}
 	for _, v := range d.Values {
 		text, err := json.Marshal(v)
-		if err != nil {
-			panic(fmt.Sprintf("placement: cannot encode a value of the hyperparameter %s: %v", name, err)) // cannot happen: the value was decoded from JSON
+		if err != nil { // cannot happen: the value was decoded from JSON
+			panic(fmt.Sprintf("tuning: cannot encode a value of the hyperparameter %s: %v", name, err))
 		}
 		p.Values = append(p.Values, text)
 	}

@@ -46,7 +46,8 @@ func decompressBatch(meta, body []byte) (plainMeta, plainBody []byte, err error)
 		length := binary.LittleEndian.Uint64(entry[8:])
 		buffer := body[offset:][:length]
 		buffers = append(buffers, buffer)
-		if total += plainLength(buffer); total > decodeLimit {
+		total += plainLength(buffer)
+		if total > decodeLimit {
 			return nil, nil, fmt.Errorf("%w: a decompressed message is too large", ErrFormat)
 		}
 	}
