@@ -42,6 +42,11 @@ func fitRows(rows [][]string, width int) (lines []string) {
 	return append(lines, layout.nameEmptyColumns(rows)...)
 }
 
+// fitsSideBySide reports whether fitRows would print no column below its row. A width of 0 means no limit.
+func fitsSideBySide(rows [][]string, width int) bool {
+	return width == 0 || len(chooseLayout(normalizeRows(rows), width).below) == 0
+}
+
 // normalizeRows returns a copy in which all rows have the same length, and no cell has a tab or a line break.
 func normalizeRows(rows [][]string) [][]string {
 	columns := len(columnWidths(rows))

@@ -150,3 +150,13 @@ func checkScreen(t *testing.T, screen string, width int, texts []string) {
 		shown[word]--
 	}
 }
+
+func TestFitsSideBySide_DependsOnTheWidth(t *testing.T) {
+	t.Parallel()
+	rows := [][]string{{"job", longID(1), longID(2), longID(3)}, {"status", "done", "done", "done"}}
+	for width, want := range map[int]bool{0: true, 80: false, 120: true} {
+		if got := fitsSideBySide(rows, width); got != want {
+			t.Errorf("width %d: got %t, want %t", width, got, want)
+		}
+	}
+}

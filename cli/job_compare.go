@@ -97,8 +97,9 @@ func (p *program) printComparison(c comparison) error {
 		results := row[jobColumns+len(settings) : last]
 		rows[k] = slices.Insert(slices.Concat(row[:jobColumns], results, settings), 1, nickname)
 	}
-	if len(rows[0]) > len(rows) { // with few jobs and many columns, transpose the table
-		rows = transposeRows(rows)
+	hasFewJobs := len(rows[0]) > len(rows)
+	if turned := transposeRows(rows); hasFewJobs && fitsSideBySide(turned, terminalWidth(p.out.w)) {
+		rows = turned
 	}
 	if err := p.printRows(rows); err != nil {
 		return err

@@ -126,7 +126,7 @@ func (p *program) printRegisteredVersion(l modelOutcome, isEarlier bool) {
 	p.printf("model    %s@%d", l.Model, l.Version)
 	staysInProduction := isEarlier && l.Promoted != nil && *l.Promoted
 	switch e := l.Found; {
-	case staysInProduction, e != nil && e.Candidate == e.BaselineWeights:
+	case staysInProduction, e != nil && e.Candidate == e.BaselineWeights && e.Candidate != wire.ErasedFile:
 		p.printf(", whose weights are in production")
 	case l.Promoted != nil && !*l.Promoted:
 		p.printf(" is not promoted: %s", oneLine(l.Why))

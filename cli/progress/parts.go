@@ -46,6 +46,7 @@ func partsOf(s wire.StageView) (total int, word string) {
 	return total, "parts"
 }
 
+// partsEnded does not count stopped parts, because a retry resumes them.
 func partsEnded(s wire.StageView) int {
-	return s.Parts[wire.Done] + s.Parts[wire.Failed] + s.Parts[wire.Stopped]
+	return s.Parts[wire.Done] + s.Parts[wire.Failed]
 }

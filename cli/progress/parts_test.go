@@ -26,6 +26,15 @@ func searching(status wire.Status, done, failed, running int) wire.JobView {
 	return view(s)
 }
 
+func TestPartsLine_DoesNotCountStoppedTrials(t *testing.T) {
+	t.Parallel()
+	s := searching(wire.Stopped, 0, 1, 0).Stages[0]
+	s.Parts[wire.Stopped] = 9
+	if got, want := PartsLine(s), "1/100 trials, 1 failed"; got != want {
+		t.Errorf("line = %q, want %q", got, want)
+	}
+}
+
 func TestPlain_PrintsThrottledSummaryOfStudy(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder

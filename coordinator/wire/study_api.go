@@ -10,7 +10,7 @@ type StudyView struct {
 	Reason    string `json:"reason"`
 	Sampler   string `json:"sampler"`
 	Trials    int    `json:"trials"` // planned number of trials
-	Ended     int    `json:"ended"`  // number of ended trials, including failed and pruned trials
+	Ended     int    `json:"ended"`  // number of ended trials, including failed and pruned trials, but not stopped trials
 	Failed    int    `json:"failed"`
 	Running   int    `json:"running"`
 	Submitted int64  `json:"submitted_ms"`

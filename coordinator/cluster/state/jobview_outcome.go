@@ -19,6 +19,10 @@ func (v *View) addOutcome(j *wire.JobView) {
 		notes = append(notes, "training skipped: "+reason)
 	} else {
 		j.TestAUC = decodeField[wire.Measures](j.Result, "test").AUC
+		if s, ok := v.Stage(nil, j.ID, string(stagekind.Train)); ok && s.Kind == stagekind.Train && s.Reused != "" {
+			origin, _, _ := strings.Cut(s.Reused, "/")
+			notes = append(notes, "training reused from "+origin)
+		}
 	}
 	if note := v.explainUnreleased(j); note != "" {
 		notes = append(notes, note)
@@ -35,7 +39,7 @@ func (v *View) explainUnreleased(j *wire.JobView) string {
 		return ""
 	}
 	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+evaluateStage)
-	if isEvaluated && e.Candidate == e.BaselineWeights && j.PostponeReason() == "" {
+	if isEvaluated && hasBaselineWeights(e) && j.PostponeReason() == "" {
 		return "the same weights were already in production"
 	}
 	if why := decodeField[string](j.Result, "why"); promoted != nil && why != "" {
@@ -49,6 +53,12 @@ func (v *View) explainUnreleased(j *wire.JobView) string {
 		return fmt.Sprintf("%s@%d does not pass its gates: %s", e.Model, version, failed)
 	}
 	return ""
+}
+
+// hasBaselineWeights reports whether a candidate is known to have its baseline's weights. An erasure replaces both hashes with
+// the same marker.
+func hasBaselineWeights(e *wire.Evaluation) bool {
+	return e.Candidate == e.BaselineWeights && e.Candidate != wire.ErasedFile
 }
 
 // decodeField returns a field of a result. It returns the zero value if the field is absent, or if a custom stage has given it

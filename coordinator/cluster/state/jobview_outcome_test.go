@@ -71,6 +71,32 @@ func TestJobView_BlamesNoGateForTheWeightsOfProduction(t *testing.T) {
 	}
 }
 
+func TestJobView_DoesNotTakeErasedWeightsForEqual(t *testing.T) {
+	t.Parallel()
+	l := registryAt(t, featurelevel.GateSummaries)
+	l.must(wire.CmdPromote, to(l.version("first", wire.ErasedFile, asIs), wire.Production))
+	l.version("second", wire.ErasedFile, asIs)
+	if got := l.viewJob("second").ResultNote; got != "" {
+		t.Errorf("note = %q, want none", got)
+	}
+}
+
+func TestJobView_NotesAReusedTraining(t *testing.T) {
+	t.Parallel()
+	l := registryAt(t, featurelevel.GateSummaries)
+	train := batch("train")
+	train.Kind = stagekind.Train
+	train.Version = 1
+	l.submit("first", train)
+	l.report("first", "train", wire.TaskResult{Outputs: map[string]string{"weights": "w1"}})
+	l.submit("again", train)
+	for job, want := range map[string]string{"first": "", "again": "training reused from first"} {
+		if got := l.viewJob(job).ResultNote; got != want {
+			t.Errorf("note of job %s = %q, want %q", job, got, want)
+		}
+	}
+}
+
 func TestJobView_IsRetryableOnlyIfARetryMaySucceed(t *testing.T) {
 	t.Parallel()
 	upload := map[string]string{"events": "a file"}

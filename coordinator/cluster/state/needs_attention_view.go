@@ -113,7 +113,7 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	case !evaluated:
 		item.Kind = wire.NotPromoted
 		item.Reason = "it has no evaluation"
-	case evaluation.Candidate == evaluation.BaselineWeights:
+	case hasBaselineWeights(evaluation):
 		return wire.Attention{}, false // its weights were in production already
 	case evaluation.KeepsStarter(evaluation.Gates):
 		return wire.Attention{}, false // the course needs more data, not a user's help

@@ -57,7 +57,7 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 
 	trials := trialsOf(v, w, s, settings, table)
 	for _, trial := range trials {
-		if trial.Status.Final() {
+		if trial.Status == wire.Done || trial.Status == wire.Failed { // a stopped trial may be resumed
 			view.Ended++
 		}
 		if trial.Status == wire.Failed {

@@ -58,7 +58,7 @@ func (l *log) expectTrials(wantStates string, wantEnded int) {
 		l.t.Errorf("ended trials of the study = %d, want %d", study.Ended, wantEnded)
 	}
 	parts := state.JobView(v, nil, new(l.job("j")), 1).Stages[0].Parts
-	if got := parts[wire.Done] + parts[wire.Stopped]; got != wantEnded {
+	if got := parts[wire.Done]; got != wantEnded {
 		l.t.Errorf("ended parts of the stage = %d, want %d", got, wantEnded)
 	}
 }
@@ -85,7 +85,7 @@ func TestStudyView_PrunesNoTrialOfAStoppedRung(t *testing.T) {
 	l.finishRung(l.addRung(1, 0), 0.7)
 	l.addRung(2, 0)
 	l.must(wire.CmdStopJob, wire.StopJob{Job: "j"})
-	l.expectTrials("[stopped stopped stopped]", 3)
+	l.expectTrials("[stopped stopped stopped]", 0)
 }
 
 func TestDescribeSearchedValues_ReplacesTheOverrides(t *testing.T) {

@@ -97,7 +97,7 @@ test.each([
   await expect.poll(() => models.nth(1).textContent()).toBe('Logistic regression')
   const groups = page.getByRole('table', { name: 'Test answers by earlier answers' })
   await groups.getByRole('row', { name: /^more [\d,]+ 0\.\d{3} 0\.\d{3}$/ }).waitFor()
-  const rows = page.getByRole('table', { name: 'Both models by skill' }).locator('tbody tr')
+  const rows = page.getByRole('table', { name: 'AUC by skill' }).locator('tbody tr')
   await expect.poll(() => rows.count()).toBe(12)
   await page.getByLabel('Skill').fill('30')
   await expect.poll(() => rows.count()).toBe(1)

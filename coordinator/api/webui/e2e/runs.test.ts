@@ -67,7 +67,7 @@ test('a training of cohort links to its job', async () => {
   const columns = 'student: user_id, skill: skill_id, correct: correct, time: order_id'
   const job = cluster.submit(`name: own\ndata: {events: events.csv, columns: {${columns}}}\n`)
   await page.getByLabel('Experiment').selectOption('0')
-  await expect.poll(async () => (await names()).length).toBe(1)
+  await expect.poll(() => page.locator('tbody th a').allTextContents()).toEqual([job])
   await page.locator('tbody th a').click()
   await awaitScreen(page, job)
 })

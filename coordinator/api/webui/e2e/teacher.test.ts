@@ -85,7 +85,7 @@ test("a class has today's statuses, and its links keep the date", async () => {
 test('the hint for a student without answers names the chosen model', async () => {
   await show('students/nobody?model=maths', 'Student nobody')
   await page.getByText('No answers from nobody for maths yet').waitFor()
-  await page.getByText('/attempts?model=maths').waitFor()
+  expect(await page.getByText('curl').count()).toBe(0) // a command would record an invented answer
 })
 
 test('a link shows a class that is larger than one request, on a phone', async () => {

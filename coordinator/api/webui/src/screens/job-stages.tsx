@@ -81,8 +81,8 @@ function describePlace(s: Stage): string {
 
 // describeParts counts the trials or folds that have ended.
 function describeParts({ kind, parts }: Stage): string {
-  const { done = 0, stopped = 0, failed = 0 } = parts ?? {}
-  const ended = `${plural(done + stopped + failed, kind === 'tune' ? 'trial' : 'fold')} ended`
+  const { done = 0, failed = 0 } = parts ?? {}
+  const ended = `${plural(done + failed, kind === 'tune' ? 'trial' : 'fold')} ended`
   return failed ? `${ended}, ${failed} failed` : ended
 }
 

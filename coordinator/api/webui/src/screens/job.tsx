@@ -111,7 +111,7 @@ function ResultNote({ job: { result_note: note, result: r } }: { job: Job }) {
     <p class={r.skipped ? 'note' : 'note wait'}>
       {r.model && r.version && (
         <>
-          {r.skipped && 'This run kept '}
+          {r.skipped && 'Last trained: '}
           <a href={link(['models', r.model, r.version])}>
             {r.model}@{r.version}
           </a>
