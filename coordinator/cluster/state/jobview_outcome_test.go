@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"strings"
 	"testing"
 
 	"cohort/coordinator/cluster/state"
@@ -74,8 +75,16 @@ func TestJobView_BlamesNoGateForTheWeightsOfProduction(t *testing.T) {
 func TestJobView_DoesNotTakeErasedWeightsForEqual(t *testing.T) {
 	t.Parallel()
 	l := registryAt(t, featurelevel.GateSummaries)
-	l.must(wire.CmdPromote, to(l.version("first", wire.ErasedFile, asIs), wire.Production))
-	l.version("second", wire.ErasedFile, asIs)
+	first := strings.Repeat("a", 64)
+	second := strings.Repeat("b", 64)
+	l.must(wire.CmdPromote, to(l.version("first", first, asIs), wire.Production))
+	l.must(wire.CmdPromote, to(l.version("second", second, asIs), wire.Production))
+	l.must(wire.CmdPromote, to(l.version("third", "w3", asIs), wire.Production))
+	learned := []wire.LearnedVersion{{Model: rasch, Version: 1, DropWeights: true}, {Model: rasch, Version: 2, DropWeights: true}}
+	l.must(wire.CmdErase, wire.Erase{Replaced: map[string]string{first: "", second: ""}, Learned: learned})
+	if e, _ := l.s.Read().Evaluation(nil, "second/evaluate"); e.Candidate != e.BaselineWeights {
+		t.Fatalf("hashes after the erasure = %s and %s, want the same marker", e.Candidate, e.BaselineWeights)
+	}
 	if got := l.viewJob("second").ResultNote; got != "" {
 		t.Errorf("note = %q, want none", got)
 	}
