@@ -14,7 +14,7 @@ func TestJobHistory_SummarizesEachRun(t *testing.T) {
 		{
 			Job:    wire.Job{ID: "weekly-2", Name: "weekly", Status: wire.Done, At: 1_700_000_000_000, Submitted: 1_700_000_001_000, Ended: 1_700_000_066_000},
 			Stages: []wire.StageView{{Stage: wire.Stage{Name: "extract", Started: 5}}, {Stage: wire.Stage{Name: "train", Reused: "weekly-1/train"}}, {Stage: wire.Stage{Name: "tell"}}},
-			Result: map[string]json.RawMessage{"test": json.RawMessage(`{"auc":0.81234}`)}, ValidAUC: 0.7,
+			Result: map[string]json.RawMessage{"test": json.RawMessage(`{"auc":0.81234}`)}, ValidAUC: 0.7, TestAUC: 0.81234,
 		},
 		{Job: wire.Job{ID: "weekly-1", Name: "weekly", Status: wire.Failed, Reason: "stage train failed: x", Submitted: 1_600_000_000_000, Ended: 1_600_000_002_000}, ValidAUC: 0.71},
 	}

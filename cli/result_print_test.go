@@ -57,10 +57,6 @@ func TestResult_IsTheSameInEveryCommand(t *testing.T) {
 	expectRows(t, first, "accuracy NO", "fold_spread - did not run", "quality yes")
 	expectSameResult(t, first, run("job", "report", "gated"), run("job", "status", "gated"), run("model", "show", "m@1"))
 
-	// The second run reuses the first run's evaluation.
-	run("job", "run", gated, "-o", "json").expect(t, 0, warning)
-	expectSameResult(t, first, run("job", "report", "gated"))
-
 	compared := run("job", "compare", "plain", "gated")
 	expectRows(t, compared, "model.kind rekt dkt", "model.embed n/a 8", "model.hidden 32 8")
 	if strings.Contains(compared.out, "train.") {
@@ -72,6 +68,10 @@ func TestResult_IsTheSameInEveryCommand(t *testing.T) {
 			t.Errorf("got %s, want it to contain %s", inJSON, want)
 		}
 	}
+
+	// The second run reuses the first run's evaluation.
+	run("job", "run", gated, "-o", "json").expect(t, 0, warning)
+	expectSameResult(t, first, run("job", "report", "gated"))
 
 	run("job", "run", gated, "--set", "gates.accuracy=0", "--set", "train.seed=2", "--set", "register.promote=true").expect(t, 0, "")
 	rejected := run("job", "run", gated, "--set", "train.seed=3", "--set", "register.promote=true")

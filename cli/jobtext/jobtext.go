@@ -61,8 +61,9 @@ func notJobFileError(name string, line int, reason string) error {
 	return &jobfile.SpecError{Faults: []jobfile.Fault{{Where: name, Line: line, Text: text}}}
 }
 
-// mainKey matches a line that begins with a usual top-level key of a job file, or of another file of "cohort apply".
-var mainKey = regexp.MustCompile(`(?m)^[ {]*(name|kind|data|source|alerts|deployment):`)
+// mainKey matches a line that begins with a usual top-level key of a job file, or of another file of "cohort apply". At the
+// start of the text it matches any key, because the key may be misspelt.
+var mainKey = regexp.MustCompile(`\A[a-z_]+:\s|(?m)^[ {]*(name|kind|data|source|alerts|deployment):`)
 
 // resemblesJobFile reports whether text was probably written as a job file, even if it has syntax errors.
 func resemblesJobFile(text []byte) bool {
