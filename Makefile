@@ -28,7 +28,7 @@ BUILD  ?= build
 
 # The version and revision that "cohort version" prints.
 REVISION := $(shell git rev-parse HEAD 2> /dev/null)
-VERSION  := $(or $(shell git describe --tags --always --dirty 2> /dev/null),unversioned)
+VERSION  := $(shell cli/package/version)
 LINK     := -s -w -X cohort/cli.linkedVersion=$(VERSION) -X cohort/cli.linkedRevision=$(REVISION)
 
 # Many tests wait for processes and timers, so more tests run at once than there are cores. Their live heap is small, so

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	_ "embed"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -22,27 +24,26 @@ func (p *program) versionCommand() *cli.Command {
 	})
 }
 
-// The Makefile sets these variables at link time, from the checkout's tag or commit.
+// releaseNumber is the number of the latest release, as 1.LEVEL.PATCH. It is the source of all other version numbers.
+//
+//go:embed VERSION
+var releaseNumber string
+
+// The Makefile sets these variables at link time, from cli/package/version and the checkout's commit.
 var linkedVersion, linkedRevision string //nolint:gochecknoglobals // for the linker
 
-// buildVersion returns the version and revision that were set at link time. After a plain "go build", it falls back to
-// the binary's build info.
+// buildVersion returns the version and revision that were set at link time. A plain "go build" cannot tell whether it
+// builds a release, so its version always has a suffix.
 func buildVersion() (version, revision string) {
 	if linkedVersion != "" {
 		return linkedVersion, linkedRevision
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown", ""
-	}
-	version = info.Main.Version
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			revision = s.Value
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.revision" {
+				revision = s.Value
+			}
 		}
 	}
-	if version == "" {
-		version = "(devel)"
-	}
-	return version, revision
+	return strings.TrimSpace(releaseNumber) + "+0.unknown", revision
 }

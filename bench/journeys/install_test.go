@@ -59,7 +59,9 @@ func TestDist_ContainsTheBinaryThatAFreshCloneInstalls(t *testing.T) {
 	if err != nil || !bytes.Equal(one, other) {
 		t.Errorf("the archive has another binary than is installed: %v", err)
 	}
-	if said, tag := run(t, work, installed, "version"), run(t, clone, "git", "describe", "--tags", "--always"); !strings.HasPrefix(said, "cohort "+tag+" ") {
-		t.Errorf("version says %q, git %q", said, tag)
+	got := run(t, work, installed, "version")
+	want := "cohort " + run(t, clone, "cli/package/version") + " "
+	if !strings.HasPrefix(got, want) {
+		t.Errorf("version = %q, want the prefix %q", got, want)
 	}
 }

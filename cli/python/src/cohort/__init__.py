@@ -9,6 +9,8 @@ from cohort.local import start, use_default
 from cohort.mask import mask_ids
 from cohort.model import Model
 
+__version__ = "1.26.0"
+
 __all__ = [
     "AsyncClient", "Client", "Conflict", "Denied", "Error", "InvalidRequest", "JobFailed", "Model", "NotFound",
     "Overloaded", "Unavailable", "mask_ids", "start", "train",
