@@ -51,7 +51,7 @@ func (p *program) demoCommand() *cli.Command {
 	c := p.command("demo", "", "train, deploy and query a model on a temporary local cluster", append(flags, columnFlags()...), p.demo)
 	c.Description = `Starts a coordinator and workers on loopback, and runs one pipeline: extraction, validation,
 features, sharding, a small hyperparameter search, training, cross-validation, evaluation and
-registration. The model is deployed if it passes its gates. The demo compares the model with two
+registration. The model is deployed if it passes its gates. The demo compares the model with three
 baselines on held-out students. It then sends two example requests, and prints them as curl
 commands with their responses. When the demo starts, it estimates its run time from the size of
 the event log and a short speed test.

@@ -25,14 +25,16 @@ func contents() (parts []string, topics [][]string) {
 		{"quickstart", "own-data", "new-course", "cluster"},
 		{
 			"data", "columns", "postgresql", "kafka", "datasets",
-			"features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
-			"automatic-rollback",
-			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
-			"operations", "retention", "capacity", "sizing", "memory", "backup", "upgrades", "upgrade-from-25",
-			"older-upgrades", "early-upgrades",
-			"monitoring", "gpu-monitoring", "student-export", "erasure", "erasure-certificates", "bad-export", "troubleshooting",
+			"features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment", "automatic-rollback",
+			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx",
+			"systemd", "docker", "kubernetes", "tls", "authentication",
+			"operations", "retention", "capacity", "sizing", "memory", "backup", "upgrades",
+			"monitoring", "student-export", "erasure", "erasure-certificates", "bad-export", "troubleshooting",
 		},
-		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
+		{
+			"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "upgrade-actions", "glossary",
+			"benchmarks",
+		},
 		{
 			"stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security",
 			"compatibility",
@@ -44,7 +46,8 @@ func contents() (parts []string, topics [][]string) {
 func Aliases() map[string]string {
 	return map[string]string{
 		"start": "quickstart", "page": "web-ui", "models": "deployment", "forgetting": "erasure", "how": "architecture",
-		"corrections": "stored-answers", "histories": "stored-answers",
+		"corrections": "stored-answers", "histories": "stored-answers", "gpu-monitoring": "gpu",
+		"upgrade-from-25": "upgrade-actions", "older-upgrades": "upgrade-actions", "early-upgrades": "upgrade-actions",
 	}
 }
 

@@ -29,3 +29,18 @@ func TestFind_AcceptsFormerNames(t *testing.T) {
 		}
 	}
 }
+
+// A topic's name is part of the command line, so a page that is merged or renamed must keep it.
+func TestFind_AcceptsTheTopicsOfMergedPages(t *testing.T) {
+	for topic, want := range map[string]string{
+		"gpu-monitoring":  "gpu",
+		"upgrade-from-25": "upgrade-actions",
+		"older-upgrades":  "upgrade-actions",
+		"early-upgrades":  "upgrade-actions",
+	} {
+		page, _ := docs.Find(topic)
+		if page.Name != want {
+			t.Errorf("Find(%q) = %q, want %q", topic, page.Name, want)
+		}
+	}
+}

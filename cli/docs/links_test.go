@@ -97,6 +97,20 @@ func TestGuides_StayWithinTheWordLimit(t *testing.T) {
 	}
 }
 
+func TestManual_StaysWithinTheWordLimit(t *testing.T) {
+	const limit = 55_000
+	words := 0
+	for _, p := range docs.Pages() {
+		isGenerated := docs.StripComment(p.Text) != p.Text
+		if !isGenerated {
+			words += len(strings.Fields(p.Text))
+		}
+	}
+	if words > limit {
+		t.Errorf("the hand-written pages have %d words, want at most %d; say each thing once, and move internals to a DESIGN.md", words, limit)
+	}
+}
+
 func TestPages_AreInTheTableOfContents(t *testing.T) {
 	for _, p := range docs.Pages() {
 		if p.Part == "" {

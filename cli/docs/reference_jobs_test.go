@@ -107,7 +107,7 @@ var expertKeys = []string{
 	"train.min_delta", "train.kernels", "train.first_answers",
 	"source.kafka.tls.server_name", "source.kafka.columns", "source.postgres.batch",
 	"tune.startup", "tune.lag", "tune.seed", "tune.reduction",
-	"deploy.cache_mb", "stages[].run", "stages[].tasks", "stages[].settings",
+	"deploy.cache_mb",
 }
 
 func (r keyRow) isExpert() bool { return slices.ContainsFunc(expertKeys, r.within) }

@@ -160,11 +160,16 @@ func (w keyWriter) rowsOf(prefix string, section reflect.Value) (rows []keyRow) 
 	return rows
 }
 
+// undocumentedKeys are the keys that users do not write.
+var undocumentedKeys = []string{
+	"data.events_name", "data.lookup.file_name", "split.file_name", // the client adds these names for error messages
+	"stages[].run", "stages[].tasks", "stages[].settings", // only the stage kinds for testing a cluster use these keys
+}
+
 func (w keyWriter) rowsOfField(prefix string, parent reflect.Value, index int) (rows []keyRow) {
 	field, value := parent.Type().Field(index), parent.Field(index)
 	path := prefix + keyOf(field)
-	// Skip fields that users do not write. The listed keys hold file names, which the client adds for error messages.
-	if keyOf(field) == "-" || slices.Contains([]string{"data.events_name", "data.lookup.file_name", "split.file_name"}, path) {
+	if keyOf(field) == "-" || slices.Contains(undocumentedKeys, path) {
 		return nil
 	}
 	text := w.comment(parent.Type(), "."+field.Name)[0]

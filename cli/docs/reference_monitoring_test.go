@@ -57,7 +57,7 @@ whose configuration file sets ´metrics´. [Monitoring](monitoring.md) explains 
 		{"Gateway request and latency metrics", "Every coordinator exports these metrics for its own gateway.", "gateway_"},
 		{"Overload metrics", "Every coordinator exports these metrics for its own HTTP API.", "http_"},
 		{"Worker metrics", "Every worker exports these metrics.", "worker_(tasks|offered|registered|draining)"},
-		{"GPU metrics", "Workers export these metrics for [each GPU](gpu-monitoring.md). An unsupported reading has no series.", "gpu_"},
+		{"GPU metrics", "Workers export these metrics for [each GPU](gpu.md#gpu-monitoring). An unsupported reading has no series.", "gpu_"},
 		{"Replica metrics", "Each model replica exports these metrics on its own port, not on the worker's `metrics` port.", "replica_"},
 		{"Cluster, training and model metrics", "Only the leader exports these metrics, so that sums across coordinators are correct. " +
 			"The labels `job_name` and `job_id` are limited to the newest 100 names or jobs.", ""},

@@ -19,6 +19,10 @@ func TestSearch_FindsTheGuideOfATaskFirst(t *testing.T) {
 		"rotate mask key":            "operations#change-the-mask-key",
 		"replace a coordinator":      "high-availability#replace-a-coordinator",
 		"replace failed coordinator": "high-availability#replace-a-failed-coordinator",
+		"correct a week of answers":  "stored-answers#correct-a-week-of-answers",
+		"undo a filter":              "stored-answers#undo-a-filter",
+		"erase a class":              "erasure#erase-a-class",
+		"worker behind a firewall":   "distributed-training#workers-that-cannot-reach-each-other",
 		"delete a course":            "retention#retire-a-course-and-delete-its-data",
 	} {
 		matches := docs.Search(pages, query)

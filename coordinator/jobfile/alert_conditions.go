@@ -4,7 +4,7 @@ package jobfile
 // paragraph says what a condition means, and the second says what to do.
 const (
 	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. A backfill or
-	// an experiment does not make up for a failed regular run. For a job without a
+	// a one-off run does not make up for a failed regular run. For a job without a
 	// schedule, the alert lasts at most 24 hours. It does not fire if the data failed a gate, or if the model only
 	// failed to improve on the production model. Deleting a schedule ends all alerts about its runs.
 	//

@@ -16,9 +16,9 @@ import (
 type GraphNode struct {
 	// Name is the name of the stage.
 	Name string `yaml:"name" json:"name"`
-	// Kind is the kind of stage. `exec` runs a command or script. `noop` and `idle` are for tests.
+	// Kind is the kind of stage. `exec` runs a command or script.
 	//
-	// It is one of stagekind.ListedIn.
+	// It is one of stagekind.ListedIn, which also has kinds for testing a cluster.
 	Kind stagekind.Kind `yaml:"kind" json:"kind"`
 	// Run specifies how the stage's tasks run: `batch` (independently), `gang` (all start and restart together) or
 	// `service` (until the job is stopped). An `exec` stage is always `batch`. Default: by `kind`.

@@ -20,7 +20,8 @@ type Spec struct {
 	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment), `features` (a
 	// pipeline that ends with the feature tables), `score` (batch scoring) or `graph` (custom stages).
 	Kind string `yaml:"kind" json:"kind"`
-	// Priority is the scheduling priority. A higher-priority job preempts only lower-priority training and large evaluations.
+	// Priority is the scheduling priority. A higher-priority job can preempt a lower-priority job; see
+	// [Priority and preemption](distributed-training.md#priority-and-preemption).
 	Priority int `yaml:"priority" json:"priority,omitempty"`
 	// Fresh disables caching in a pipeline: all stages run and all events are extracted again, even if nothing has
 	// changed. It discards the stored answers that the source no longer has, also for later runs.

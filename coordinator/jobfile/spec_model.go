@@ -55,7 +55,7 @@ type RegisterSpec struct {
 	Starter bool `yaml:"starter,omitempty" json:"starter,omitempty"`
 	// Keep is the number of versions, and of newest runs, that the pipeline keeps. Former production versions come first, and then
 	// the newest candidates. Retention deletes the other versions and runs after `retention.grace`, unless they are in use. 0 keeps
-	// all. If the file has a schedule, the stored schedule's value applies, and backfills and experiments do not count. Otherwise
+	// all. If the file has a schedule, the stored schedule's value applies, and backfills and one-off runs do not count. Otherwise
 	// the newest run's value applies. See `cohort docs retention`.
 	Keep int `yaml:"keep,omitempty" json:"keep,omitempty"`
 }

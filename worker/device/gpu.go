@@ -19,7 +19,7 @@ func GPUs() ([]wire.GPU, error) {
 		err = explainNoGPU()
 	}
 	if err != nil {
-		return nil, fmt.Errorf(`%w; see "cohort docs gpu-monitoring"`, err)
+		return nil, fmt.Errorf(`%w; see "cohort docs gpu#a-worker-finds-no-gpu"`, err)
 	}
 	driver := driverVersion()
 	all := make([]wire.GPU, len(found))

@@ -1,7 +1,9 @@
 package extract
 
 import (
+	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,12 +13,17 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// useDebeziumRecipe takes the columns from the first job file of the manual's page.
-func (p *topicPipeline) useDebeziumRecipe() {
+// useDebeziumRecipe takes the columns from the first job file of the manual's page. With scores, it takes the mapping
+// of `correct` from the page's advice on scores.
+func (p *topicPipeline) useDebeziumRecipe(withScores bool) {
 	page, err := os.ReadFile("../../cli/docs/kafka.md")
 	p.mustSucceed(err)
 	_, recipe, _ := strings.Cut(string(page), "```yaml\n")
 	recipe, _, _ = strings.Cut(recipe, "```")
+	if withScores {
+		advice := regexp.MustCompile(`correct: \{column: after\.score.*\}`).Find(page)
+		recipe = regexp.MustCompile(`correct: .*`).ReplaceAllLiteralString(recipe, string(advice))
+	}
 	spec, err := jobfile.ParseSpec("kafka.md", []byte(recipe))
 	p.mustSucceed(err)
 	p.settings.Columns = spec.Data.Columns
@@ -27,7 +34,7 @@ func (p *topicPipeline) useDebeziumRecipe() {
 func TestDebeziumRecipe_AppliesUpdatesAndKeepsDeletedRows(t *testing.T) {
 	t.Parallel()
 	p := newTopicPipeline(t)
-	p.useDebeziumRecipe()
+	p.useDebeziumRecipe(false)
 	values, err := os.ReadFile("testdata/debezium.jsonl")
 	p.mustSucceed(err)
 	for value := range strings.Lines(string(values)) {
@@ -43,4 +50,40 @@ func TestDebeziumRecipe_AppliesUpdatesAndKeepsDeletedRows(t *testing.T) {
 	}
 	p.expectWarning("delete events (2 so far)", true)
 	p.expectWarning("fresh", false)
+}
+
+// produceChange sends a change event for a row. grade is the row's outcome, as a field of a JSON object.
+func (p *topicPipeline) produceChange(op string, row, at int, grade string) {
+	const event = `{"after":{"id":%d,"user_id":7,"problem_id":%[1]d,"skill_id":5,%s,"answered_at":"2026-03-02T09:0%[1]d:00Z"},` +
+		`"op":%[3]q,"ts_us":%d}`
+	p.broker.Produce(p.t, &kgo.Record{Topic: "a", Value: fmt.Appendf(nil, event, row, grade, op, at)})
+}
+
+func TestDebeziumRecipe_WaitsForRowsThatAreGradedLater(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name                   string
+		withScores             bool
+		right, wrong, ungraded string
+	}{
+		{name: "boolean", right: `"correct":true`, wrong: `"correct":false`, ungraded: `"correct":null`},
+		{name: "numeric", withScores: true, right: `"score":"0.75"`, wrong: `"score":"0.25"`, ungraded: `"score":null`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			p := newTopicPipeline(t)
+			p.useDebeziumRecipe(c.withScores)
+			p.produceChange("c", 1, 1, c.wrong)
+			p.produceChange("c", 2, 2, c.ungraded)
+			p.produceChange("c", 3, 3, c.ungraded)
+			p.expect(topicRun{}, "")
+			p.expectAnswers(1)
+
+			p.produceChange("u", 2, 4, c.right)
+			p.expect(topicRun{}, "")
+			if diff := cmp.Diff(map[string]bool{"1": false, "2": true}, p.outcomes()); diff != "" {
+				t.Errorf("the outcomes differ (-want +got):\n%s", diff)
+			}
+		})
+	}
 }

@@ -50,7 +50,8 @@ func (a *api) jobRoutes() []route.Route {
 		route.OnLeader("POST /v1/jobs/plan", route.Operators, route.JSON(a.planJob), "Plan a job without running it (dry run)").With(route.ReadOnly),
 		route.OnLeader("GET /v1/jobs/{job}", route.Readers, watchHandler(a, a.getJob),
 			"Get a job with its stages and results",
-			route.Param("omit_defaults", false, "If true, omit empty and default settings from `spec`. `spec_hash` remains the hash of the stored file."),
+			route.Param("omit_defaults", false, "If true, omit empty and default settings from `spec`, except defaults that have "+
+				"changed between releases. `spec_hash` remains the hash of the stored file."),
 			route.Param("stages", "", "Number of stages to include, or `all`. The most relevant stages are chosen first.")),
 		route.OnLeader("GET /v1/jobs/{job}/logs", route.Readers, readHandler(a, a.readLogs),
 			"Read a job's logs",

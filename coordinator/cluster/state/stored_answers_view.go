@@ -40,7 +40,7 @@ func (v *View) explainAnswerUse(j *wire.Job) string {
 			"Job %s read the source later with other settings. Expired answers that only that job has read stay in its dataset, "+
 			"and are not in the set", use.OmittedJob)
 	case isFresh && use.Line == s.Line && v.answerSet(j.Name) != nil:
-		return "this experiment keeps its answers apart, so fresh=true does not discard the pipeline's stored answers: " +
+		return "this one-off run keeps its answers apart, so fresh=true does not discard the pipeline's stored answers: " +
 			"to discard them, override no key under source, data or mask"
 	}
 	return ""
