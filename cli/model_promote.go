@@ -17,7 +17,7 @@ func (p *program) modelPromoteCommand() *cli.Command {
 		&cli.BoolFlag{Name: "force", Usage: "proceed even if the version failed its quality gates (admin only; requires --reason)"},
 		reasonFlag(), modelCheckFlag(),
 	)
-	c := p.command("promote", "MODEL", "move a model version to production or to another stage", flags, p.promoteModel)
+	c := p.command("promote", "MODEL", "move a model version to production or to another registry stage", flags, p.promoteModel)
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the latest version.
 
 To enter production, a version must pass its gates (otherwise the exit code is 3), and it must

@@ -153,7 +153,7 @@ type ModelSpec struct {
 
 	// Cell is the recurrent cell (`dkt` only): `lstm`, `gru` or `rnn`. Both `gru` and `rnn` require `engine: graph`.
 	Cell string `yaml:"cell" json:"cell"`
-	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is for experiments with other cells. Its
+	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is for trying other cells. Its
 	// gradients take about 165 times the CPU time, and its weights have a different hash; see `cohort docs rekt`.
 	// Default: `kernels`.
 	Engine string `yaml:"engine,omitempty" json:"engine,omitempty"`

@@ -64,7 +64,7 @@ type Columns struct {
 	// the calibration error of each group. A student belongs to the group of their latest answer that has a value. Group values
 	// are never model inputs. They are stored unmasked, and are erased with the student.
 	Groups []string `json:"groups,omitempty" yaml:"groups,omitempty"`
-	// FirstTry marks the answers that are not retries, even if they repeat an item.
+	// FirstTry marks the answers that are not student retries, even if they repeat an item.
 	FirstTry FirstTry `json:"first_try,omitzero" yaml:"first_try,omitempty"`
 	// Options is the number of choices in multiple-choice questions.
 	Options Options `json:"options,omitzero" yaml:"options,omitempty"`

@@ -2,7 +2,7 @@ package settings
 
 // FirstTry maps dataplane.Event.FirstTry to a column or to a constant.
 type FirstTry struct {
-	// Column is a column that is true or 1 if the answer is not a retry. `first_try: COLUMN` is shorthand for this key.
+	// Column is a column that is true or 1 if the answer is not a student retry. `first_try: COLUMN` is shorthand for this key.
 	Column string `json:"column,omitempty" yaml:"column,omitempty"`
 	// Value makes every answer a first try, which suits items that generate a new problem each time. `first_try: true` is
 	// shorthand for this key.

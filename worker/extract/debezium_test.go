@@ -76,12 +76,13 @@ func TestDebeziumRecipe_WaitsForRowsThatAreGradedLater(t *testing.T) {
 			p.produceChange("c", 1, 1, c.wrong)
 			p.produceChange("c", 2, 2, c.ungraded)
 			p.produceChange("c", 3, 3, c.ungraded)
+			p.produceChange("c", 4, 4, c.right)
 			p.expect(topicRun{}, "")
-			p.expectAnswers(1)
+			p.expectAnswers(2)
 
-			p.produceChange("u", 2, 4, c.right)
+			p.produceChange("u", 2, 5, c.right)
 			p.expect(topicRun{}, "")
-			if diff := cmp.Diff(map[string]bool{"1": false, "2": true}, p.outcomes()); diff != "" {
+			if diff := cmp.Diff(map[string]bool{"1": false, "2": true, "4": true}, p.outcomes()); diff != "" {
 				t.Errorf("the outcomes differ (-want +got):\n%s", diff)
 			}
 		})
