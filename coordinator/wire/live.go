@@ -44,10 +44,6 @@ type LatencyPair struct {
 	BaselineMS  float64 `json:"baseline_ms"`
 }
 
-// HeaderQueueTime in a request asks a replica how long the request has waited for other requests. The same header in the
-// response has the estimate in microseconds. Replicas of older releases ignore it.
-const HeaderQueueTime = "Cohort-Queue-Time"
-
 // LiveComparison compares two versions on the same live answers.
 type LiveComparison struct {
 	Version   int         `json:"version"` // the baseline

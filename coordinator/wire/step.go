@@ -1,9 +1,5 @@
 package wire
 
-// UncachedPrefix marks a StepRequest.Student that is used only once, so a replica need not cache its state. No student's ID has
-// a zero byte.
-const UncachedPrefix = "\x00uncached "
-
 // StepRequest is the body of a replica's POST /v1/step. It has consecutive attempts from one student's log. A replica
 // caches knowledge states and may evict them at any time. If it lacks the state before From, it responds with status
 // 409 and StepReply.Need. A request without attempts asks for the prediction at From.

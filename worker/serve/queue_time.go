@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/wire"
+	"cohort/coordinator/serving/scoring"
 )
 
 // workMeter estimates how long a request has waited for the replica's other requests. The wait cannot be measured
@@ -35,9 +35,9 @@ func (m *workMeter) finish(start workStart, answers int) time.Duration {
 	return time.Duration((1 - ownFraction) * float64(time.Since(start.at)))
 }
 
-// reportQueueTime sets wire.HeaderQueueTime in the response, if the request asks for it.
+// reportQueueTime sets scoring.HeaderQueueTime in the response, if the request asks for it.
 func reportQueueTime(w http.ResponseWriter, req *http.Request, waited time.Duration) {
-	if req.Header.Get(wire.HeaderQueueTime) != "" {
-		w.Header().Set(wire.HeaderQueueTime, strconv.FormatInt(waited.Microseconds(), 10))
+	if req.Header.Get(scoring.HeaderQueueTime) != "" {
+		w.Header().Set(scoring.HeaderQueueTime, strconv.FormatInt(waited.Microseconds(), 10))
 	}
 }

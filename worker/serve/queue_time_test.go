@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/wire"
+	"cohort/coordinator/serving/scoring"
 	"cohort/worker/serve"
 )
 
@@ -16,10 +16,10 @@ func TestQueueTime_IsReportedOnlyOnRequest(t *testing.T) {
 		for asked, want := range map[string]string{"": "", "1": "0"} {
 			request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, strings.NewReader(body))
 			request.Header.Set("Content-Type", "application/json")
-			request.Header.Set(wire.HeaderQueueTime, asked)
+			request.Header.Set(scoring.HeaderQueueTime, asked)
 			response := httptest.NewRecorder()
 			handler.ServeHTTP(response, request)
-			if got := response.Header().Get(wire.HeaderQueueTime); got != want {
+			if got := response.Header().Get(scoring.HeaderQueueTime); got != want {
 				t.Errorf("%s with the header %q: queue time = %q, want %q", path, asked, got, want)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/worker/serve"
 )
@@ -85,7 +86,7 @@ func TestResizeCache_EvictsWithoutWaitingForARequest(t *testing.T) {
 
 func TestStateCache_SkipsUncachedStudent(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
-	_, err := sendSteps(r, wire.UncachedPrefix+"1", []wire.StepAttempt{{Skill: "7"}}, 0)
+	_, err := sendSteps(r, scoring.UncachedPrefix+"1", []wire.StepAttempt{{Skill: "7"}}, 0)
 	noError(t, err)
 	if students, _ := cacheSize(t, r); students != 0 {
 		t.Errorf("the replica caches %g students, want none", students)

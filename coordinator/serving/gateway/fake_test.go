@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -201,8 +202,8 @@ func newFake(t *testing.T) *fake {
 	})
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "\n") })
 	f.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(wire.HeaderQueueTime) != "" {
-			w.Header().Set(wire.HeaderQueueTime, "7000")
+		if r.Header.Get(scoring.HeaderQueueTime) != "" {
+			w.Header().Set(scoring.HeaderQueueTime, "7000")
 		}
 		mux.ServeHTTP(w, r)
 	}))

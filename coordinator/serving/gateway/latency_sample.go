@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cohort/coordinator/scheduler/shadow"
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
 	"cohort/dataplane/support/sleep"
@@ -200,7 +201,7 @@ func sendRepetition(ctx context.Context, send sendRequest) (queued time.Duration
 	if response.status != http.StatusOK {
 		return 0, fmt.Errorf("a replica responded with status %d", response.status)
 	}
-	micros, _ := strconv.ParseInt(response.header.Get(wire.HeaderQueueTime), 10, 64) // 0 if the replica runs an older release
+	micros, _ := strconv.ParseInt(response.header.Get(scoring.HeaderQueueTime), 10, 64) // 0 if the replica runs an older release
 	return time.Duration(micros) * time.Microsecond, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
 )
@@ -28,7 +29,7 @@ func (f *fake) cachedStudents() (keys []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for key := range f.seen {
-		if !strings.HasPrefix(key, wire.UncachedPrefix) {
+		if !strings.HasPrefix(key, scoring.UncachedPrefix) {
 			keys = append(keys, key)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
@@ -110,7 +111,7 @@ type stepQuery struct {
 // forRepetition returns the query for a latencySample. Its state key is new, so every replica has to replay the history, and
 // no version profits from a warmer cache. The student is not traced, because that would change the gateway's cache.
 func (q stepQuery) forRepetition() stepQuery {
-	q.stateKey = wire.UncachedPrefix + rand.Text()
+	q.stateKey = scoring.UncachedPrefix + rand.Text()
 	q.needsStudent = false
 	q.needsNext = false
 	return q

@@ -111,7 +111,7 @@ func (g *Gateway) newProxySearch(r *http.Request, request replicaRequest) (*repl
 		repeat: func(_ context.Context, target *replica) (sendRequest, error) {
 			repetition := request
 			repetition.header = request.header.Clone()
-			repetition.header.Set(wire.HeaderQueueTime, "1")
+			repetition.header.Set(scoring.HeaderQueueTime, "1")
 			send := func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, target, repetition) }
 			return send, nil
 		},

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 )
 
@@ -28,7 +29,7 @@ var errNoStream = errors.New("no step stream is available")
 // deliverStep sends a step to a replica. It uses a step stream (see wire.StepProtocol) once the replica has offered
 // streams, and HTTP otherwise. A repetition for a latencySample always uses HTTP, because it needs a header.
 func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepRequest) (*replicaResponse, error) {
-	isRepetition := strings.HasPrefix(q.Student, wire.UncachedPrefix)
+	isRepetition := strings.HasPrefix(q.Student, scoring.UncachedPrefix)
 	if r.canStream() && !isRepetition {
 		response, err := g.streamStep(ctx, r, q)
 		if !errors.Is(err, errNoStream) {
@@ -44,7 +45,7 @@ func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepReque
 	// the POST if an idle connection turns out to be closed.
 	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
 	if isRepetition {
-		header.Set(wire.HeaderQueueTime, "1")
+		header.Set(scoring.HeaderQueueTime, "1")
 	}
 	request := replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: replicaTimeout}
 	response, err := g.send(ctx, r, request)

@@ -1,7 +1,8 @@
 // Package scoring enforces the size limits of requests to /invocations. It counts answers and
 // sequences while it scans the body, and retains only the student IDs. The gateway uses it to
 // reject an oversized request without forwarding it, and a replica uses it before decoding a
-// request. Both also use its parser for the "at" and "zone" parameters.
+// request. Both also use its parser for the "at" and "zone" parameters, and its constants for the
+// requests that the gateway repeats to compare latencies.
 package scoring
 
 import (
