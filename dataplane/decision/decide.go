@@ -2,6 +2,8 @@
 package decision
 
 import (
+	"cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/table/value"
 )
@@ -55,14 +57,14 @@ func omitInvisible(records []dataplane.Event) (visible []dataplane.Event, omitte
 	visible = records[:0]
 	for _, e := range records {
 		switch {
-		case e.State.IsMarker():
+		case IsMarker(e.State):
 			omitted.Markers++
-			if e.State == dataplane.Withdrawn {
+			if e.State == Withdrawn {
 				omitted.Withdrawn++
 			}
 		case markers.Withdraws(&e):
 			omitted.Withdrawn += counted.Add(&e)
-		case e.State.IsHidden():
+		case IsHidden(e.State):
 			omitted.Hidden += counted.Add(&e)
 		default:
 			visible = append(visible, e)
@@ -73,7 +75,7 @@ func omitInvisible(records []dataplane.Event) (visible []dataplane.Event, omitte
 
 func areAllVisible(records []dataplane.Event) bool {
 	for k := range records {
-		if records[k].State != dataplane.Visible {
+		if records[k].State != Visible {
 			return false
 		}
 	}
@@ -87,7 +89,7 @@ type Markers map[dataplane.AnswerKey]int64
 func FindMarkers(records []dataplane.Event) (markers Markers) {
 	for k := range records {
 		e := &records[k]
-		if !e.State.IsMarker() {
+		if !IsMarker(e.State) {
 			continue
 		}
 		if markers == nil {
@@ -116,6 +118,11 @@ func MatchKey(e *dataplane.Event) dataplane.AnswerKey {
 	key, _ := e.AnswerKey()
 	key.Item = value.WithoutDecimals(key.Item)
 	return key
+}
+
+// CompareKeys orders the results of MatchKey.
+func CompareKeys(a, b dataplane.AnswerKey) int {
+	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Item, b.Item), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Order, b.Order))
 }
 
 // AnswerCounter counts the answers in a student's events, which must be in canonical order.

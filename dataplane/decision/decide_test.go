@@ -21,7 +21,7 @@ func TestPolicy_DecidesAnswers(t *testing.T) {
 	marker := func(state dataplane.RecordState, revision int64) dataplane.Event {
 		return dataplane.Event{Student: "ann", ID: "7", Item: "12.0", Updated: revision, State: state}
 	}
-	hidden := with(func(e *dataplane.Event) { e.State = dataplane.Hidden + 1 })
+	hidden := with(func(e *dataplane.Event) { e.State = decision.Hidden + 1 })
 	otherItem := with(func(e *dataplane.Event) { e.Item = "13" })
 	type events = []dataplane.Event
 	for name, c := range map[string]struct {
@@ -32,9 +32,9 @@ func TestPolicy_DecidesAnswers(t *testing.T) {
 	}{
 		"visible":      {records: events{answer}, want: events{answer}},
 		"hidden":       {records: events{hidden, hidden, otherItem}, want: events{otherItem}, omitted: decision.Omitted{Hidden: 1}},
-		"newer marker": {records: events{marker(dataplane.Excluded, 6), answer}, omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
-		"equal marker": {records: events{marker(dataplane.Excluded, 5), answer}, want: events{answer}, omitted: decision.Omitted{Markers: 1}},
-		"table's row":  {records: events{marker(dataplane.Withdrawn, 0)}, omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
+		"newer marker": {records: events{marker(decision.Excluded, 6), answer}, omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
+		"equal marker": {records: events{marker(decision.Excluded, 5), answer}, want: events{answer}, omitted: decision.Omitted{Markers: 1}},
+		"table's row":  {records: events{marker(decision.Withdrawn, 0)}, omitted: decision.Omitted{Withdrawn: 1, Markers: 1}},
 		"moved item": {
 			moves:   lake.Moves{Keys: map[string][]dataplane.AnswerKey{"ann": {{ID: "7", Item: "12"}}}},
 			records: events{answer, otherItem}, want: events{otherItem},

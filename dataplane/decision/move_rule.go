@@ -18,6 +18,9 @@ const (
 	MoveNothing MoveRule = "nothing"
 )
 
+// KeepsRecords reports whether an extraction with this rule has the format of feature level 27, with markers and scaled revisions.
+func KeepsRecords(rule MoveRule) bool { return rule != MoveIfUnique }
+
 // Moves knows the answers that a MoveRule has moved. Finding them needs the records of all students; see lake.Owners.
 type Moves interface {
 	// Remove removes the moved answers from a student's events, in place. It keeps markers.

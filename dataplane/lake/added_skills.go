@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // AddedSkills sums the AddedSkillCounts of an extraction and of the extractions that it continues.
@@ -30,7 +31,7 @@ func (c *AddedSkillCounts) add(o AddedSkillCounts) {
 func (m *recordMerger) countAddedSkills(rows []arrivedEvent) {
 	var added []*arrivedEvent
 	for k := range rows {
-		if !rows[k].isStored() && rows[k].State == dataplane.Visible {
+		if !rows[k].isStored() && rows[k].State == decision.Visible {
 			added = append(added, &rows[k])
 		}
 	}
@@ -70,7 +71,7 @@ func (m *recordMerger) findSharedAnswers(rows []arrivedEvent) map[dataplane.Answ
 	answers := map[dataplane.AnswerKey]*sharedAnswer{}
 	for k := range rows {
 		key, isIdentified := rows[k].AnswerKey()
-		if !isIdentified || m.sole.isSole(k) || rows[k].State != dataplane.Visible {
+		if !isIdentified || m.sole.isSole(k) || rows[k].State != decision.Visible {
 			continue
 		}
 		a := answers[key]

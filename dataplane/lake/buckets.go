@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // partBuckets is the number of buckets per part. Only one bucket of a part is loaded at a time.
@@ -76,7 +77,7 @@ func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, 
 		to[flags] |= hasEvidence
 		to = append(to, v.Options, boolToBit(v.FirstTry))
 	}
-	if v.State != dataplane.Visible {
+	if v.State != decision.Visible {
 		to[flags] |= hasState
 		to = binary.AppendUvarint(to, uint64(v.State))
 	}

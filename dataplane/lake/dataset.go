@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // Manifest describes a dataset. The hash of its JSON is the dataset's ID. The manifest depends only on the dataset's
@@ -148,7 +149,7 @@ func (w *partWriter) addSorted(rows []arrivedEvent) {
 			e.Order = 0
 			e.Rank = 0
 		}
-		if !ev.Revises && !ev.storesUpdated && !e.State.IsMarker() {
+		if !ev.Revises && !ev.storesUpdated && !decision.IsMarker(e.State) {
 			e.Updated = 0
 		}
 		w.file.add(e)

@@ -1,13 +1,9 @@
 package lake_test
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
-	"cohort/dataplane"
 	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 )
@@ -151,26 +147,5 @@ func TestEraser_CoversHiddenAnswersAndMarkers(t *testing.T) {
 		cleaned := eraseFromExtraction(t, b, storeExtraction(t, b, records[0]+", "+records[1]+", "+records[2], decision.MoveRows), student)
 		others := slices.Delete(slices.Clone(records), k, k+1)
 		expectRecords(t, b, cleaned.Written, others[0]+", "+others[1])
-	}
-}
-
-func TestReadCorrected_HasMovedAndWithdrawnAnswers(t *testing.T) {
-	const records = "a 1 q s 5 1, b 1 q s 5 2, a 2 q s 6 1, a 2 q excluded 6 2, a 3 q moved 7 1, a 4 q hidden 8 1, a 5 q excluded 9 1"
-	b := lake.NewMemory()
-	x, err := lake.ReadExtraction(t.Context(), b, storeExtraction(t, b, records, decision.MoveRows))
-	if err != nil {
-		t.Fatal(err)
-	}
-	corrected, err := x.ReadCorrected(t.Context(), b, t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var earlier []dataplane.Event
-	for id := 1; id <= 5; id++ {
-		earlier = append(earlier, dataplane.Event{Student: "a", ID: fmt.Sprint(id), Item: "q"})
-	}
-	want := slices.Clone(earlier[3:])
-	if diff := cmp.Diff(want, corrected.Remove(earlier)); diff != "" {
-		t.Errorf("uncorrected answers (-want +got):\n%s", diff)
 	}
 }

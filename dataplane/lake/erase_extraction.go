@@ -53,7 +53,7 @@ func (e *Eraser) Extraction(ctx context.Context, hash string) (successor string,
 	if err := e.dropMovesToErased(ctx, x, &changed); err != nil {
 		return "", err
 	}
-	if x.KeepsRecords() && x.HasOmitted() && !e.IsIncomplete(changed.Written) {
+	if decision.KeepsRecords(x.MoveRule) && x.HasOmitted() && !e.IsIncomplete(changed.Written) {
 		if changed.Omitted, err = changed.countOmitted(ctx, e.blobs); err != nil {
 			return "", err
 		}
@@ -98,9 +98,9 @@ func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) 
 		if !hasMoved {
 			return true
 		}
-		*record = record.Marker(dataplane.Moved)
+		*record = decision.NewMarker(record, decision.Moved)
 		record.Updated = revision
-		stays = x.KeepsRecords() && !isMarked[answer]
+		stays = decision.KeepsRecords(x.MoveRule) && !isMarked[answer]
 		isMarked[answer] = true
 		return stays
 	})

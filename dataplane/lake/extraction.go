@@ -106,12 +106,9 @@ type Extraction struct {
 	FilterDigest string `json:"filter_digest,omitempty"`
 	// Filters has those of the job's filters whose columns are not stored. Their values are masked.
 	Filters []settings.Filter `json:"filters,omitempty"`
-	// PassedFilters has earlier values of Filters; see dataplane.Hidden.
+	// PassedFilters has earlier values of Filters; see decision.Hidden.
 	PassedFilters [][]settings.Filter `json:"passed_filters,omitempty"`
 }
-
-// KeepsRecords reports whether the extraction has the format of feature level 27, with markers and scaled revisions.
-func (e *Extraction) KeepsRecords() bool { return e.MoveRule != decision.MoveIfUnique }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a
 // file without dates, because its event has a sequence number.

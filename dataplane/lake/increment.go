@@ -19,11 +19,7 @@ type Layout struct {
 // PartUpdate says how Events.UpdatePart treats the stored events.
 type PartUpdate struct {
 	Stored *Manifest
-	// Edit returns the events of a student that remain. It may modify them, but not their student or time.
-	Edit func(events []dataplane.Event) []dataplane.Event
-	// Revise is used if Edit is nil.
-	//
-	// Deprecated: Use Edit.
+	// Revise returns the events of a student that remain. It may modify them, but not their student or time.
 	Revise func(events []dataplane.Event) []dataplane.Event
 	// Layout is nil if the layout is not known yet. The part then joins no names, and has response times if it had them before, or
 	// if a new event has one.
@@ -51,10 +47,7 @@ func (e *Events) UpdatePart(ctx context.Context, b Blobs, k int, u PartUpdate) (
 		view.join = joinedColumns{items: u.Layout.JoinsItems, skills: u.Layout.JoinsSkills}
 	}
 	items, skills := view.names()
-	w := &partUpdater{partWriter: newPartWriter(&view, items, skills), edit: u.Edit, stored: u.Stored.OpenPart(ctx, b, k)}
-	if w.edit == nil {
-		w.edit = u.Revise
-	}
+	w := &partUpdater{partWriter: newPartWriter(&view, items, skills), revise: u.Revise, stored: u.Stored.OpenPart(ctx, b, k)}
 	defer w.stored.Close()
 	w.lastSize = int(min(u.Stored.Part(k).Bytes, maxPrealloc))
 	w.begin(&p.Found)
@@ -81,7 +74,7 @@ func (e *Events) UpdatePart(ctx context.Context, b Blobs, k int, u PartUpdate) (
 type partUpdater struct {
 	*partWriter
 	stored *PartReader
-	edit   func([]dataplane.Event) []dataplane.Event
+	revise func([]dataplane.Event) []dataplane.Event
 	next   []dataplane.Event // the stored events of the next student; nil after the last
 
 	storedItems, storedSkills storedNames
@@ -126,7 +119,7 @@ func (w *partUpdater) addStudents(k int, events int64) error {
 func (w *partUpdater) addStudent(student string, keys []eventKey) {
 	w.rows = w.rows[:0]
 	if w.next != nil && w.next[0].Student == student {
-		w.appendStored(w.edit(w.next))
+		w.appendStored(w.revise(w.next))
 		w.next = w.stored.Next()
 	}
 	stored := len(w.rows)

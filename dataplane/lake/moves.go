@@ -1,9 +1,7 @@
 package lake
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"cohort/dataplane"
 	"cohort/dataplane/decision"
@@ -13,7 +11,7 @@ import (
 type Moves struct {
 	// From has the sorted IDs of the answers that each student has lost under decision.MoveIfUnique.
 	From map[string][]string
-	// Keys has the sorted keys of the answers that each student has lost under another rule; see decision.MatchKey.
+	// Keys has the sorted keys of the answers that each student has lost under another rule; see decision.MatchKey and decision.CompareKeys.
 	Keys    map[string][]dataplane.AnswerKey
 	Answers int64 // number of answers in From and Keys
 	// Refused counts the answers that look moved, but stay. Under decision.MoveAccounts, these are the answers that
@@ -39,37 +37,16 @@ func (m Moves) Remove(events []dataplane.Event) []dataplane.Event {
 
 func (m Moves) has(e dataplane.Event) bool {
 	_, hasID := slices.BinarySearch(m.From[e.Student], e.ID)
-	_, hasKey := slices.BinarySearchFunc(m.Keys[e.Student], decision.MatchKey(&e), compareMatchKeys)
-	return (hasID || hasKey) && !e.State.IsMarker()
+	_, hasKey := slices.BinarySearchFunc(m.Keys[e.Student], decision.MatchKey(&e), decision.CompareKeys)
+	return (hasID || hasKey) && !decision.IsMarker(e.State)
 }
 
-// Sort sorts the lists of all students.
-func (m Moves) Sort() {
+// sortLists sorts the lists of all students.
+func (m Moves) sortLists() {
 	for _, ids := range m.From {
 		slices.Sort(ids)
 	}
 	for _, keys := range m.Keys {
-		slices.SortFunc(keys, compareMatchKeys)
-	}
-}
-
-func compareMatchKeys(a, b dataplane.AnswerKey) int {
-	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Item, b.Item), cmp.Compare(a.Time, b.Time), cmp.Compare(a.Order, b.Order))
-}
-
-// AddWithdrawn adds the answers that a student's markers have withdrawn or replaced. Call Sort afterwards.
-func (m Moves) AddWithdrawn(records []dataplane.Event) {
-	markers := decision.FindMarkers(records)
-	for k := range records {
-		e := &records[k]
-		replacesAnswer := e.State == dataplane.Withdrawn || e.State == dataplane.Moved
-		if !replacesAnswer && !markers.Withdraws(e) {
-			continue
-		}
-		key := decision.MatchKey(e)
-		key.ID = strings.Clone(key.ID)
-		key.Item = strings.Clone(key.Item)
-		student := strings.Clone(e.Student)
-		m.Keys[student] = append(m.Keys[student], key)
+		slices.SortFunc(keys, decision.CompareKeys)
 	}
 }

@@ -66,7 +66,7 @@ func (o *Owners) AddStudent(records []dataplane.Event) error {
 	var counted decision.AnswerCounter
 	for k := range records {
 		e := &records[k]
-		if !e.State.IsMarker() {
+		if !decision.IsMarker(e.State) {
 			if markers.Withdraws(e) || counted.Add(e) == 0 {
 				continue
 			}
@@ -136,7 +136,7 @@ func (o *Owners) FindMoves() (Moves, error) {
 		}
 		moves.Answers++
 	}
-	moves.Sort()
+	moves.sortLists()
 	return moves, nil
 }
 
@@ -218,18 +218,18 @@ func (o *Owners) compareID(claims []claim) {
 		if c.time != newest.time {
 			newest = c
 		}
-		if c.updated == newest.updated || c.state.IsMarker() {
+		if c.updated == newest.updated || decision.IsMarker(c.state) {
 			continue
 		}
 		key := dataplane.AnswerKey{ID: strings.Clone(c.id), Item: strings.Clone(c.item)}
 		o.outdated = append(o.outdated, outdatedClaim{
-			key: key, student: c.student, owner: newest.student, revision: newest.updated, isHidden: c.state.IsHidden(),
+			key: key, student: c.student, owner: newest.student, revision: newest.updated, isHidden: decision.IsHidden(c.state),
 		})
 	}
 }
 
 // hasSeveralTimes reports whether the answers among some claims have different times.
 func hasSeveralTimes(claims []claim) bool {
-	first := slices.IndexFunc(claims, func(c claim) bool { return !c.state.IsMarker() })
-	return slices.ContainsFunc(claims, func(c claim) bool { return !c.state.IsMarker() && c.time != claims[first].time })
+	first := slices.IndexFunc(claims, func(c claim) bool { return !decision.IsMarker(c.state) })
+	return slices.ContainsFunc(claims, func(c claim) bool { return !decision.IsMarker(c.state) && c.time != claims[first].time })
 }

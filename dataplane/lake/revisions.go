@@ -87,7 +87,7 @@ func insertByTime(rows, added []arrivedEvent) []arrivedEvent {
 // reviseWithMarkers is like reviseAnswer for events that may be markers. A marker remains only if it is newer than all records.
 // The withdrawn records then remain too, because a later revision would keep their time.
 func (m *recordMerger) reviseWithMarkers(events []arrivedEvent) []arrivedEvent {
-	isMarker := func(e arrivedEvent) bool { return e.State.IsMarker() }
+	isMarker := func(e arrivedEvent) bool { return decision.IsMarker(e.State) }
 	if !slices.ContainsFunc(events, isMarker) {
 		return m.reviseAnswer(events)
 	}
@@ -103,7 +103,7 @@ func (m *recordMerger) reviseWithMarkers(events []arrivedEvent) []arrivedEvent {
 	}
 	marker := mergeMarkers(markers)
 	marker.Time = records[0].Time
-	if marker.State == dataplane.Moved { // the records belong to an erased student
+	if marker.State == decision.Moved { // the records belong to an erased student
 		records = records[:0]
 	}
 	return append(records, marker)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 )
 
@@ -22,9 +23,9 @@ func parseRecords(t *testing.T, text string) *lake.Events {
 		if _, err := fmt.Sscan(line, &e.Student, &e.ID, &e.Item, &e.Skill, &e.Time, &e.Updated); err != nil {
 			t.Fatal(err)
 		}
-		e.State = map[string]dataplane.RecordState{"excluded": dataplane.Excluded, "moved": dataplane.Moved, "hidden": dataplane.Hidden}[e.Skill]
-		if e.State.IsMarker() {
-			e = e.Marker(e.State)
+		e.State = map[string]dataplane.RecordState{"excluded": decision.Excluded, "moved": decision.Moved, "hidden": decision.Hidden}[e.Skill]
+		if decision.IsMarker(e.State) {
+			e = decision.NewMarker(&e, e.State)
 		}
 		if err := events.Add(e); err != nil {
 			t.Fatal(err)
@@ -47,8 +48,8 @@ func expectRecords(t *testing.T, b lake.Blobs, id, want string) {
 	t.Helper()
 	var got []string
 	err := lake.ReadEvents(t.Context(), b, id, func(e dataplane.Event) error {
-		if e.State.IsMarker() {
-			e.Skill += map[dataplane.RecordState]string{dataplane.Excluded: "excluded", dataplane.Moved: "moved"}[e.State]
+		if decision.IsMarker(e.State) {
+			e.Skill += map[dataplane.RecordState]string{decision.Excluded: "excluded", decision.Moved: "moved"}[e.State]
 		}
 		got = append(got, fmt.Sprintf("%s %s %s %s %d %d", e.Student, e.ID, e.Item, e.Skill, e.Time, e.Updated))
 		return nil

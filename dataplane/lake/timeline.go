@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // Timeline counts the answers in a stream of events in canonical order. It also counts the cases in which the order or
@@ -195,7 +196,7 @@ func (m *recordMerger) merge(rows []arrivedEvent) []arrivedEvent {
 
 func (m *recordMerger) add(e arrivedEvent) {
 	r, ok := RecordOf(&e.Event)
-	ok = ok && e.State == dataplane.Visible
+	ok = ok && e.State == decision.Visible
 	at, repeats := m.places[r]
 	if !ok || !repeats {
 		if ok {

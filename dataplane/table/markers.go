@@ -2,13 +2,14 @@ package table
 
 import (
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
 
 // HiddenByOtherColumn is the state that Mapper.HidesFiltered gives to a row that fails a filter on a column other than the student,
 // the item and the skill.
-const HiddenByOtherColumn = dataplane.Hidden + 1
+const HiddenByOtherColumn = decision.Hidden + 1
 
 // exclude notes that the job excludes the current row for a reason, and returns the reason. An empty reason excludes nothing.
 func (m *Mapper) exclude(reason string) string {
@@ -19,7 +20,7 @@ func (m *Mapper) exclude(reason string) string {
 // excludeByFilter is exclude for the reason that a filter has given. With HidesFiltered, it hides the row's events instead.
 func (m *Mapper) excludeByFilter(reason string) string {
 	if reason != "" && m.HidesFiltered {
-		m.event.State = max(m.event.State, dataplane.Hidden)
+		m.event.State = max(m.event.State, decision.Hidden)
 		return ""
 	}
 	return m.exclude(reason)
@@ -60,5 +61,5 @@ func (m *Mapper) markerOf(v *schema.Values) (marker dataplane.Event, ok bool) {
 		return marker, false
 	}
 	e.Student = m.mask.Mask(student)
-	return e.Marker(dataplane.Excluded), e.Student != ""
+	return decision.NewMarker(&e, decision.Excluded), e.Student != ""
 }

@@ -42,7 +42,7 @@ func TestReader_MarksOnlyExcludedRows(t *testing.T) {
 	const start = 1_767_225_600_000_000
 	marker := dataplane.Event{
 		Student: mask.New([]byte("key")).Mask("ann"), ID: "7", Item: "q", Time: start, Updated: decision.ScaleRevision(2),
-		State: dataplane.Excluded,
+		State: decision.Excluded,
 	}
 	for name, c := range map[string]struct {
 		row      string

@@ -108,7 +108,7 @@ func (c *comparison) readCorrected(ctx context.Context) (lake.Moves, error) {
 	if err != nil {
 		return lake.Moves{}, err
 	}
-	return e.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir)
+	return loss.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir, e)
 }
 
 // hasOnlyAttempts reports whether an extraction is known to have read only the attempt log, whose answers stay in the

@@ -100,7 +100,7 @@ func TestEvaluate_DoesNotCountWithdrawnAnswersAsLost(t *testing.T) {
 	records := lake.NewEvents()
 	defer records.Close()
 	for _, e := range events[len(events)-40:] {
-		if err := records.Add(e.Marker(dataplane.Withdrawn)); err != nil {
+		if err := records.Add(decision.NewMarker(&e, decision.Withdrawn)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -88,7 +88,7 @@ func (r carryRules) carryMarkers(markers []dataplane.Event, source answerRecords
 		}
 		hasAnswer := len(source.records)+len(source.markers) > 0
 		isReplaced := !r.mayHaveExpired && hasAnswer
-		return marker.State != dataplane.Moved && (isReplaced || !r.hasRevisions)
+		return marker.State != decision.Moved && (isReplaced || !r.hasRevisions)
 	})
 }
 
@@ -98,11 +98,11 @@ func (r carryRules) carryRow(c carried, stored []dataplane.Event, source answerR
 	c.backed = r.hideFiltered(stored, source.records)
 	switch {
 	case !hasRow && r.movedRows[rowKeyOf(&stored[0])]:
-		c.markers = []dataplane.Event{stored[0].Marker(dataplane.Moved)}
+		c.markers = []dataplane.Event{decision.NewMarker(&stored[0], decision.Moved)}
 	case !hasRow:
 		c.expired = stored
 	case len(c.backed) == 0 && !slices.ContainsFunc(source.records, isVisible):
-		c.markers = []dataplane.Event{stored[0].Marker(dataplane.Withdrawn)}
+		c.markers = []dataplane.Event{decision.NewMarker(&stored[0], decision.Withdrawn)}
 	}
 	return c
 }
@@ -187,7 +187,7 @@ func (r carryRules) hideFiltered(stored, source []dataplane.Event) (hidden []dat
 // inScope removes the events that are outside the time range, in place. Below feature level 27, it also removes invisible events.
 func (r carryRules) inScope(events []dataplane.Event) []dataplane.Event {
 	return slices.DeleteFunc(events, func(e dataplane.Event) bool {
-		if e.State.IsMarker() {
+		if decision.IsMarker(e.State) {
 			return !r.keepsRecords
 		}
 		return r.bounds.Excludes(e.Time) || (!r.keepsRecords && !isVisible(e))
@@ -226,7 +226,7 @@ func groupByAnswer(events []dataplane.Event) (keys []dataplane.AnswerKey, answer
 		if !isKnown {
 			keys = append(keys, key)
 		}
-		if e.State.IsMarker() {
+		if decision.IsMarker(e.State) {
 			a.markers = append(a.markers, e)
 		} else {
 			a.records = append(a.records, e)
@@ -236,8 +236,8 @@ func groupByAnswer(events []dataplane.Event) (keys []dataplane.AnswerKey, answer
 	return keys, answers
 }
 
-func isVisible(e dataplane.Event) bool { return e.State == dataplane.Visible }
-func isHidden(e dataplane.Event) bool  { return e.State.IsHidden() }
+func isVisible(e dataplane.Event) bool { return e.State == decision.Visible }
+func isHidden(e dataplane.Event) bool  { return decision.IsHidden(e.State) }
 func skillOf(e dataplane.Event) string { return value.WithoutDecimals(e.Skill) }
 
 func skillsOf(events []dataplane.Event) (skills []string) {

@@ -8,12 +8,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 func stateNames() map[string]dataplane.RecordState {
 	return map[string]dataplane.RecordState{
-		"visible": dataplane.Visible, "excluded": dataplane.Excluded, "withdrawn": dataplane.Withdrawn, "moved": dataplane.Moved,
-		"hidden": dataplane.Hidden,
+		"visible": decision.Visible, "excluded": decision.Excluded, "withdrawn": decision.Withdrawn, "moved": decision.Moved,
+		"hidden": decision.Hidden,
 	}
 }
 
@@ -27,7 +28,7 @@ func parseAnswer(t *testing.T, text string) (events []dataplane.Event) {
 			t.Fatal(err)
 		}
 		e.State = stateNames()[state]
-		if e.State.IsMarker() {
+		if decision.IsMarker(e.State) {
 			e.Skill = ""
 		}
 		events = append(events, e)

@@ -54,7 +54,8 @@ func resolveConfig(ctx context.Context, q request) (c *config, err error) {
 	c.input, err = newInput(ctx, q.env, q.a, q.settings.ImportSettings, rowRules{
 		parsing:        parsingRules(c.format.Rules),
 		masksAsWritten: c.format.MasksAsWritten(), masksUnseen: c.format.MasksUnseen(),
-		keepsRecords: c.format.KeepsRecords(), firstSkillNames: !q.levels.joinedAnswers, optionalDetails: c.source.Kind == "lake",
+		keepsRecords: decision.KeepsRecords(c.format.MoveRule), firstSkillNames: !q.levels.joinedAnswers,
+		optionalDetails: c.source.Kind == "lake",
 	})
 	if err == nil && c.keepsRecords {
 		c.format.FilterDigest, c.format.Filters = c.describeFilters(c.s.Filter)
@@ -94,7 +95,7 @@ func chooseFormat(q request, earlier, recorded *lake.Extraction) lake.Extraction
 	f.MatchesRegrades = f.JoinsByIdentity && q.levels.matchedAttempts
 	f.MoveRule = moveRuleOf(columns, q.levels)
 	keepsExpired := earlier != nil && !readsCleaned(q.a) && q.settings.Source.KeepsExpiredAnswers()
-	f.DerivesConstants = f.KeepsRecords() && keepsExpired && overridesStoredDetails(earlier, columns)
+	f.DerivesConstants = decision.KeepsRecords(f.MoveRule) && keepsExpired && overridesStoredDetails(earlier, columns)
 	return f
 }
 

@@ -35,9 +35,9 @@ func decideRows(t *testing.T, rows []row, idUnique *bool, isHidden func(row) boo
 			Student: r.student, ID: r.id, Item: r.item, Skill: r.skill, Correct: r.grade == "1", Time: r.time, Updated: r.revision,
 		}
 		if r.grade == halfCredit {
-			e = e.Marker(dataplane.Excluded)
+			e = decision.NewMarker(&e, decision.Excluded)
 		} else if isHidden(r) {
-			e.State = dataplane.Hidden
+			e.State = decision.Hidden
 		}
 		if err := records.Add(e); err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
@@ -32,7 +33,7 @@ type filterEdit struct {
 
 func newFilterEdit(c *config, base *lake.Extraction, selects func([]dataplane.Event, int) bool) *filterEdit {
 	digest, old := base.FilterDigest, base.Filters
-	if !base.KeepsRecords() {
+	if !decision.KeepsRecords(base.MoveRule) {
 		digest, old = c.describeFilters(c.start.filters)
 	}
 	return &filterEdit{
@@ -70,7 +71,7 @@ func (f *filterEdit) apply(answer []dataplane.Event) {
 		case !f.selects(before, k):
 			answer[k].State = f.transitionOf(e.State).unread
 		case f.transitionOf(e.State).passesCurrent:
-			answer[k].State = dataplane.Visible
+			answer[k].State = decision.Visible
 		}
 	}
 }
@@ -96,8 +97,8 @@ func (f *filterEdit) transitionOf(state dataplane.RecordState) transition {
 		return t
 	}
 	passed := f.old
-	if state.IsHidden() {
-		passed = f.passed[state-dataplane.Hidden]
+	if decision.IsHidden(state) {
+		passed = f.passed[state-decision.Hidden]
 	}
 	known := f.hiddenState(passed)
 	t := transition{passesCurrent: filtersImply(passed, f.current), passing: known, failing: known, unread: known}
@@ -121,7 +122,7 @@ func (f *filterEdit) hiddenState(passed []settings.Filter) dataplane.RecordState
 		k = len(f.passed)
 		f.passed = append(f.passed, passed)
 	}
-	return dataplane.Hidden + dataplane.RecordState(k)
+	return decision.Hidden + dataplane.RecordState(k)
 }
 
 // unstoredFilters returns the filters whose columns a stored record does not have.

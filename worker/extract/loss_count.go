@@ -6,9 +6,11 @@ import (
 	"slices"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
+	"cohort/worker/loss"
 )
 
 // answerSet has the answers of an extraction, including the hidden answers.
@@ -29,13 +31,13 @@ func readAnswerSet(ctx context.Context, b lake.Blobs, dir string, e *lake.Extrac
 	if s.records, err = lake.ReadManifest(ctx, b, id); err != nil {
 		return s, err
 	}
-	s.corrected, err = e.ReadCorrected(ctx, b, dir)
+	s.corrected, err = loss.ReadCorrected(ctx, b, dir, e)
 	return s, err
 }
 
 // answersIn returns the answers among a student's records, in place.
 func (s answerSet) answersIn(records []dataplane.Event) []dataplane.Event {
-	return slices.DeleteFunc(s.corrected.Remove(records), func(e dataplane.Event) bool { return e.State.IsMarker() })
+	return slices.DeleteFunc(s.corrected.Remove(records), func(e dataplane.Event) bool { return decision.IsMarker(e.State) })
 }
 
 // lossCounter counts the stored answers that other extractions lack. It matches answers only by student and time,

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 )
 
 // rowKey identifies a row whose student or item may have changed. The ID alone is not enough, because a table may reuse the
@@ -26,7 +27,7 @@ func findMovedRows(
 	hasMoved = map[rowKey]bool{} // has a key for each missing answer
 	err = pairs(func(stored, current []dataplane.Event) error {
 		for _, e := range findUnmatchedEvents(stored, current, keyOf) {
-			if e.ID != "" && !e.State.IsMarker() {
+			if e.ID != "" && !decision.IsMarker(e.State) {
 				hasMoved[rowKey{strings.Clone(e.ID), e.Time}] = false
 			}
 		}

@@ -16,7 +16,7 @@ import (
 // recordedPlan is a plan of the extraction that a run reproduces, or of an extraction that it has continued.
 type recordedPlan struct {
 	*lake.Plan
-	keepsRecords bool // see lake.Extraction.KeepsRecords
+	keepsRecords bool // see decision.KeepsRecords
 }
 
 // recordedPlans returns the plans that a reproduction reads, oldest first. It returns nil for any other run.
@@ -44,7 +44,7 @@ func recordedPlans(ctx context.Context, c *config) (plans []recordedPlan, err er
 			return nil, err
 		}
 		if !p.ReadsNothing {
-			plans = append(plans, recordedPlan{p, e.KeepsRecords()})
+			plans = append(plans, recordedPlan{p, decision.KeepsRecords(e.MoveRule)})
 		}
 		if p.Rereads {
 			break

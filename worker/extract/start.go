@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
@@ -159,7 +160,7 @@ func (e edit) startFrom(ctx context.Context, hash string, mode readMode) (start,
 	}
 	hasOtherRule := base.RevisedBy != "" && base.MoveRule != moveRuleOf(e.settings.Columns, e.levels)
 	s := start{base: hash, plan: base.Plan, mode: mode, decidesAgain: hasOtherRule || e.a.Stored.Pipeline != ""}
-	if !base.KeepsRecords() {
+	if !decision.KeepsRecords(base.MoveRule) {
 		s.filters = e.old.Filter
 	}
 	return s, nil

@@ -13,6 +13,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/value"
+	"cohort/worker/loss"
 	"cohort/worker/task"
 )
 
@@ -39,7 +40,7 @@ type storedNotes struct {
 func storedRulesOf(c *config, from *lake.Extraction) storedRules {
 	rules := storedRules{
 		Missing: c.s.Columns.Missing, NotesSkills: len(from.SkillNames) > 0,
-		AsOldest: from.RevisedBy != c.format.RevisedBy, ScalesRevisions: c.keepsRecords && !from.KeepsRecords(),
+		AsOldest: from.RevisedBy != c.format.RevisedBy, ScalesRevisions: c.keepsRecords && !decision.KeepsRecords(from.MoveRule),
 	}
 	oldFirstTry, oldOptions := constantsOfRecords(from)
 	firstTry, options := constantsOfRecords(&c.format)
@@ -76,7 +77,7 @@ func (c *storedConverter) convert(records []dataplane.Event) []dataplane.Event {
 	}
 	kept := 0
 	for k := range records {
-		if !records[k].State.IsMarker() && table.IsMissing(c.rules.Missing, records[k].Skill) {
+		if !decision.IsMarker(records[k].State) && table.IsMissing(c.rules.Missing, records[k].Skill) {
 			c.notes.Unskilled++
 			continue
 		}
@@ -95,14 +96,14 @@ func (c *storedConverter) convertRecord(e *dataplane.Event) {
 	}
 	e.Item = value.Name(e.Item)
 	switch {
-	case c.rules.AsOldest && e.State == dataplane.Moved: // the record that has moved the answer is erased, so no read finds it again
+	case c.rules.AsOldest && e.State == decision.Moved: // the record that has moved the answer is erased, so no read finds it again
 		e.Updated = math.MaxInt64
 	case c.rules.AsOldest:
 		e.Updated = lake.OldestRevision
 	case c.rules.ScalesRevisions:
 		e.Updated = decision.ScaleRevision(e.Updated)
 	}
-	if e.State.IsMarker() {
+	if decision.IsMarker(e.State) {
 		return
 	}
 	e.Skill = value.Name(e.Skill)
@@ -163,7 +164,7 @@ func readStored(ctx context.Context, c *config, from *lake.Extraction, add func(
 // The caller deletes them, so it is an error if that rule only guesses.
 func findCorrected(ctx context.Context, c *config, from lake.Extraction) (lake.Moves, error) {
 	from.MoveRule = moveRuleOf(c.s.Columns, c.levels)
-	corrected, err := from.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir)
+	corrected, err := loss.ReadCorrected(ctx, c.env.Blobs, c.env.TempDir, &from)
 	if err == nil && corrected.Answers > 0 && from.MoveRule == decision.MoveAccounts {
 		err = task.Inputf("the edit of data.columns.updated would make the move of %d answers to other students final. Set "+
 			"data.columns.id_unique to true if accounts were merged, or to false if students share IDs", corrected.Answers)

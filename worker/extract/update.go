@@ -67,7 +67,7 @@ func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
 				return p, err
 			}
 		}
-		updated, err := q.added.UpdatePart(ctx, env.Blobs, k, lake.PartUpdate{Stored: q.Stored, Edit: edit, Layout: q.Layout})
+		updated, err := q.added.UpdatePart(ctx, env.Blobs, k, lake.PartUpdate{Stored: q.Stored, Revise: edit, Layout: q.Layout})
 		if err != nil {
 			return p, fmt.Errorf("add the new answers to the stored dataset: %w", err)
 		}

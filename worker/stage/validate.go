@@ -91,7 +91,7 @@ func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *vali
 		return nil, err
 	}
 	v.bounds = quality.Bounds{From: v.s.From, To: v.s.To}
-	v.corrected = sync.OnceValues(func() (lake.Moves, error) { return v.extraction.ReadCorrected(ctx, env.Blobs, env.TempDir) })
+	v.corrected = sync.OnceValues(func() (lake.Moves, error) { return loss.ReadCorrected(ctx, env.Blobs, env.TempDir, v.extraction) })
 	v.checking = &team.Pass[checkRequest, checkedPart]{
 		Env: env, Name: "checking", BytesPerEvent: loss.BytesPerEvent, Compute: v.checkPart,
 	}

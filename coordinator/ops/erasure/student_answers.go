@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
@@ -48,7 +49,7 @@ func (r *studentReader) readDataset(ctx context.Context, d *wire.Dataset, positi
 	}
 	occurrences := map[dataplane.Event]int{}
 	addAnswer := func(e dataplane.Event) error {
-		if e.State.IsMarker() { // it is not an answer, and has no outcome
+		if decision.IsMarker(e.State) { // it is not an answer, and has no outcome
 			return nil
 		}
 		r.addGroups(d.Name, m.Groups, e.Groups)
@@ -80,7 +81,7 @@ func comparableEvent(e dataplane.Event) dataplane.Event {
 	e.Groups = ""
 	e.Rank = 0
 	e.Updated = 0
-	e.State = dataplane.Visible
+	e.State = decision.Visible
 	for _, text := range []*string{&e.ID, &e.Item, &e.Skill, &e.Together} {
 		*text = strings.Clone(*text)
 	}

@@ -97,8 +97,8 @@ func TestFind_SearchesRevisions(t *testing.T) {
 func TestStudentData_HasHiddenAnswersButNoMarkers(t *testing.T) {
 	t.Parallel()
 	r := newStoredRuns(t, wire.FeatureLevel)
-	hidden := dataplane.Event{Student: r.masker.Mask("ada"), ID: "1", Time: 1, Item: "q1", Skill: "k", State: dataplane.Hidden}
-	excluded := dataplane.Event{Student: hidden.Student, ID: "2", Time: 2, Item: "q2", State: dataplane.Excluded}
+	hidden := dataplane.Event{Student: r.masker.Mask("ada"), ID: "1", Time: 1, Item: "q1", Skill: "k", State: decision.Hidden}
+	excluded := dataplane.Event{Student: hidden.Student, ID: "2", Time: 2, Item: "q2", State: decision.Excluded}
 	records := lake.NewEvents()
 	defer records.Close()
 	r.check(records.Add(hidden))
