@@ -80,7 +80,7 @@ func clusterSuites() []suite {
 			"COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest $(.ci/tested-packages ./cli/...)", ""),
 		directorySuite("bench",
-			".ci/gotest $(.ci/tested-packages ./bench/... | grep -v /chaos$) ./.ci/{newcode,runner,statements,typecheck}", ""),
+			".ci/gotest $(.ci/tested-packages ./bench/... | grep -v /chaos$) ./.ci/{additions,newcode,runner,statements,typecheck}", ""),
 		{name: "race", about: "the race detector on concurrent packages and whole clusters", command: ".ci/race"},
 	}
 	for k := range suites {
