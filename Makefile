@@ -39,7 +39,7 @@ PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 # The pattern ./... does not match hidden directories.
-CI_PACKAGES := ./.ci/newcode ./.ci/runner ./.ci/statements ./.ci/typecheck
+CI_PACKAGES := ./.ci/additions ./.ci/newcode ./.ci/runner ./.ci/statements ./.ci/typecheck
 
 .DEFAULT_GOAL := help
 .PHONY: help run test test-all test-release soak kubernetes suites lint build build-gpu image install dist packages check fmt bench clean
