@@ -95,8 +95,8 @@ func decideIncrement(ctx context.Context, c *config, rows *reading) (a answers, 
 		return a, nil
 	}
 	if rows.records.Revises && c.optionalDetails && lacksRevisions(rows) {
-		return a, task.Inputf("data.columns.updated: column %q has no value in the new files, so their corrections would be ignored",
-			c.format.RevisedBy)
+		return a, task.Inputf("data.columns.updated: column %q has no value in the new files, so their corrections would be ignored; "+
+			"add the column to these files, even if they have no corrections, and run the job again", c.format.RevisedBy)
 	}
 	return decideStored(ctx, c, rows, a)
 }

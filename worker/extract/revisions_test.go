@@ -249,7 +249,7 @@ func TestRevisions_ReplaceLakeFilesThatPredateTheColumn(t *testing.T) {
 	p.settings.Columns.Updated = "updated"
 	p.expectEvents(p.extract(), week(1))
 	writeLakeFile(t, p.settings, 1, strings.Replace(recordsAsCSV(week(2)), "updated", "renamed", 1))
-	p.expectError(p.runPipeline(), "has no value in the new files")
+	p.expectError(p.runPipeline(), "would be ignored; add the column to these files")
 }
 
 func TestRevisions_AreReproducedByTheOriginalRule(t *testing.T) {
