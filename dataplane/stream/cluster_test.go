@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"path/filepath"
 	"testing"
@@ -24,12 +25,13 @@ type trio struct {
 	t       *testing.T
 	dir     string
 	key     string // encryption key for the servers that open creates; may be empty
+	log     *slog.Logger
 	servers map[string]*stream.Server
 }
 
 func newTrio(t *testing.T) *trio {
 	t.Helper()
-	c := &trio{t: t, dir: t.TempDir(), servers: map[string]*stream.Server{}}
+	c := &trio{t: t, dir: t.TempDir(), log: discard(), servers: map[string]*stream.Server{}}
 	t.Cleanup(func() {
 		for _, s := range c.servers {
 			s.Close()
@@ -45,7 +47,9 @@ func (c *trio) open(name string) *stream.Server {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	s, err := stream.NewServer(stream.ServerConfig{Name: name, Dir: filepath.Join(c.dir, name), Key: c.key, Host: "127.0.0.1", Routes: routes, Logger: discard()})
+	s, err := stream.NewServer(stream.ServerConfig{
+		Name: name, Dir: filepath.Join(c.dir, name), Key: c.key, Host: "127.0.0.1", Routes: routes, Logger: c.log,
+	})
 	if err != nil {
 		c.t.Fatal(err)
 	}

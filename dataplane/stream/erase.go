@@ -57,7 +57,9 @@ func (c *Conn) replaceStream(ctx context.Context, by jetstream.StreamConfig, era
 	if err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
 		return err
 	}
-	_, err = c.js.CreateStream(ctx, by)
+	if _, err = c.js.CreateStream(ctx, by); err != nil {
+		c.flushRequests()
+	}
 	return err
 }
 

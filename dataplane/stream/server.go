@@ -158,16 +158,11 @@ func startServer(o *server.Options, log debugLogger) (*server.Server, error) {
 	if ready && s.JetStreamEnabled() {
 		return s, nil
 	}
-	stopServer(s)
+	stopServer(s, log.log)
 	if !ready {
 		return nil, fmt.Errorf("stream server: not ready after %v: check that its ports are free and that %s is writable", startTimeout, o.StoreDir)
 	}
 	return nil, fmt.Errorf("stream server: JetStream did not start: check that %s is writable", o.StoreDir)
-}
-
-func stopServer(s *server.Server) {
-	s.Shutdown()
-	s.WaitForShutdown()
 }
 
 // stop stops the running server, if there is one.
@@ -178,7 +173,7 @@ func (s *Server) stop() {
 	s.replicas = 0
 	s.mu.Unlock()
 	if running != nil {
-		stopServer(running)
+		stopServer(running, s.c.Logger)
 	}
 }
 

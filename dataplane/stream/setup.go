@@ -130,7 +130,9 @@ func (c *Conn) makeStream(ctx context.Context, config jetstream.StreamConfig) er
 		config.Metadata = old.CachedInfo().Config.Metadata
 		config.FirstSeq = old.CachedInfo().Config.FirstSeq
 	}
-	_, err = c.js.CreateOrUpdateStream(ctx, config)
+	if _, err = c.js.CreateOrUpdateStream(ctx, config); err != nil {
+		c.flushRequests()
+	}
 	return err
 }
 
@@ -169,7 +171,7 @@ func (s *Server) moveLogs(ctx context.Context, to *Conn) error {
 	if err != nil {
 		return err
 	}
-	defer stopServer(alone)
+	defer stopServer(alone, s.c.Logger)
 	from, err := connectNATS("", s.c.Logger, nats.InProcessServer(alone))
 	if err != nil {
 		return err
@@ -181,7 +183,7 @@ func (s *Server) moveLogs(ctx context.Context, to *Conn) error {
 	if err := from.moveMessages(ctx, to, dataplane.StreamLogs, s.c.Name); err != nil {
 		return err
 	}
-	stopServer(alone)
+	stopServer(alone, s.c.Logger)
 	return os.RemoveAll(old)
 }
 

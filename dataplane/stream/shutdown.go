@@ -1,0 +1,57 @@
+package stream
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+)
+
+const (
+	drainTimeout  = 10 * time.Second // keeps a client that sends requests continuously from preventing a shutdown
+	drainInterval = 2 * time.Millisecond
+
+	// In lame duck mode, NATS would disconnect its clients over two minutes. Ours reconnect to another member at once.
+	lameDuckGrace    = time.Millisecond
+	lameDuckDuration = 2 * lameDuckGrace // includes the grace period
+)
+
+// stopServer stops a NATS server and waits until it has ended. Shutdown alone would leak the file store of a stream that is being
+// created; see DESIGN.md.
+func stopServer(s *server.Server, log *slog.Logger) {
+	if s.JetStreamIsClustered() {
+		s.LameDuckShutdown() // does nothing without a client listener
+	} else {
+		drainRequests(s, log)
+	}
+	s.Shutdown()
+	s.WaitForShutdown()
+}
+
+// drainRequests waits until a server has no JetStream API request in flight.
+func drainRequests(s *server.Server, log *slog.Logger) {
+	if !hasRequests(s) {
+		return
+	}
+	log.Debug("the stream server finishes its requests before it stops")
+	deadline := time.Now().Add(drainTimeout)
+	ticker := time.NewTicker(drainInterval)
+	defer ticker.Stop()
+	for hasRequests(s) && time.Now().Before(deadline) {
+		<-ticker.C
+	}
+}
+
+// hasRequests reports whether a JetStream API request is queued or running.
+func hasRequests(s *server.Server) bool {
+	info, err := s.Jsz(nil)
+	return err == nil && info.API.Inflight > 0
+}
+
+// flushRequests waits until the server has received the connection's requests, so that drainRequests sees them. It must follow
+// a failed request to create a stream, which may have been abandoned before the server read it.
+func (c *Conn) flushRequests() {
+	if c.nc.IsConnected() {
+		_ = c.nc.FlushTimeout(requestTimeout) // the caller returns the request's own error
+	}
+}
