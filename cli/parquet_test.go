@@ -15,10 +15,9 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/compress"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/table/logtest"
 )
 
 // logOfPandas returns a log with the given number of rows in two formats, as pandas would write them: Parquet (with row
@@ -47,19 +46,7 @@ func logOfPandas(t *testing.T, rows int) (asParquet, asCSV []byte) {
 	}
 	record := b.NewRecord()
 	defer record.Release()
-	var out bytes.Buffer
-	set := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Snappy), parquet.WithMaxRowGroupLength(int64(rows/2+1)))
-	w, err := pqarrow.NewFileWriter(schema, &out, set, pqarrow.NewArrowWriterProperties(pqarrow.WithStoreSchema()))
-	if err == nil {
-		err = w.Write(record)
-	}
-	if err == nil {
-		err = w.Close()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out.Bytes(), text.Bytes()
+	return logtest.RecordBytes(t, record, parquet.WithMaxRowGroupLength(int64(rows/2+1))), text.Bytes()
 }
 
 // packed returns data in a gzip file, and in a zip archive.

@@ -17,11 +17,12 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
+	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/jackc/pgx/v5/pgproto3"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"cohort/dataplane/table/logtest"
 	"cohort/dkt/simulate"
 )
 
@@ -121,18 +122,7 @@ func (w *wrongs) parquetOf(t *testing.T, n int) []byte {
 	}
 	record := b.NewRecord()
 	defer record.Release()
-	var out bytes.Buffer
-	f, err := pqarrow.NewFileWriter(schema, &out, parquet.NewWriterProperties(), pqarrow.DefaultWriterProps())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Write(record); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return out.Bytes()
+	return logtest.RecordBytes(t, record, parquet.WithCompression(compress.Codecs.Uncompressed))
 }
 
 // topic starts a fake Kafka broker, and produces the log's rows to a topic as JSON, after applying change to each row.

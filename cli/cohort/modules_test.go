@@ -135,9 +135,10 @@ var linkedModules = map[string]string{
 // heavyPackages lists packages that must not be linked, even though they belong to modules in linkedModules. Each entry
 // gives the reason and the alternative.
 var heavyPackages = map[string]string{
-	"github.com/apache/arrow/go/v17/arrow/compute": "it takes longer to compile than the rest of Arrow, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
-	"github.com/apache/arrow/go/v17/arrow/flight":  "it links gRPC, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
-	"github.com/goccy/go-json/internal":            "it takes longer to compile than most of Arrow, which alone imports it: go.mod has to replace the module by dataplane/support/gojson",
+	"github.com/apache/arrow/go/v17/arrow/compute":   "it takes longer to compile than the rest of Arrow, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
+	"github.com/apache/arrow/go/v17/arrow/flight":    "it links gRPC, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
+	"github.com/apache/arrow/go/v17/parquet/pqarrow": "it compiles gRPC: use parquet/file, or logtest.RecordBytes in a test",
+	"github.com/goccy/go-json/internal":              "it takes longer to compile than most of Arrow, which alone imports it: go.mod has to replace the module by dataplane/support/gojson",
 }
 
 // Every module slows the build and enlarges the binary, so adding a module must be a deliberate decision.
@@ -157,10 +158,8 @@ func TestBinary_LinksOnlyListedModules(t *testing.T) {
 			t.Errorf("%s is linked into cohort: do without it, or say in this file what it is for ('go mod why -m %s' has what imports it)", module, module)
 		}
 		linked[module] = true
-		for heavy, instead := range heavyPackages {
-			if within(path, heavy) {
-				t.Errorf("%s is linked into cohort: %s", path, instead)
-			}
+		if reason := heavyReason(path); reason != "" {
+			t.Errorf("%s is linked into cohort: %s", path, reason)
 		}
 	}
 	for module := range linkedModules {
@@ -168,4 +167,33 @@ func TestBinary_LinksOnlyListedModules(t *testing.T) {
 			t.Errorf("%s is no longer linked into cohort: delete its line in this file", module)
 		}
 	}
+}
+
+// Tests must not import the heavy packages either, because "make test" would take minutes longer on a new machine.
+func TestPackages_DoNotDependOnHeavyPackages(t *testing.T) {
+	t.Parallel()
+	const tags = "accuracy,deep,floatsums,gpu,interop,journeys,kubernetes,quarter,soak"
+	const format = `{{.ImportPath}}:{{join .Imports " "}}`
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-e", "-deps", "-test", "-tags", tags, "-f", format, "cohort/...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		importer, imports, _ := strings.Cut(line, ":")
+		for path := range strings.FieldsSeq(imports) {
+			if reason := heavyReason(path); reason != "" && heavyReason(importer) == "" {
+				t.Errorf("%s imports %s: %s", importer, path, reason)
+			}
+		}
+	}
+}
+
+// heavyReason returns the entry of heavyPackages that covers a package, or "".
+func heavyReason(path string) string {
+	for heavy, reason := range heavyPackages {
+		if within(path, heavy) {
+			return reason
+		}
+	}
+	return ""
 }

@@ -20,11 +20,11 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
 	"github.com/klauspost/compress/zstd"
 	"go.etcd.io/bbolt"
 
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/table/logtest"
 )
 
 // The search finds a secret in every encoding and container format, with no false positives.
@@ -106,18 +106,7 @@ func parquetOf(t *testing.T, text string) string {
 	}
 	record := column.NewRecord()
 	defer record.Release()
-	var b bytes.Buffer
-	w, err := pqarrow.NewFileWriter(schema, &b, parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd)), pqarrow.DefaultWriterProps())
-	if err == nil {
-		err = w.Write(record)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return b.String()
+	return string(logtest.RecordBytes(t, record, parquet.WithCompression(compress.Codecs.Zstd)))
 }
 
 // bboltOf returns a bbolt database that contains text as a value.

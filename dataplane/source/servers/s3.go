@@ -17,12 +17,10 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
-	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/compress"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
 
 	"cohort/dataplane/storage/objectstore"
 	"cohort/dataplane/support/porttest"
+	"cohort/dataplane/table/logtest"
 )
 
 // S3 is a real S3 server that runs for the duration of a test. Its buckets are directories in Dir, and its credentials
@@ -206,13 +204,5 @@ func LakeParquet(t testing.TB, rows []LakeRow) []byte {
 	}
 	rec := b.NewRecord()
 	defer rec.Release()
-	var out bytes.Buffer
-	w, err := pqarrow.NewFileWriter(schema, &out, parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Snappy)), pqarrow.DefaultWriterProps())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(w.Write(rec), w.Close()); err != nil {
-		t.Fatal(err)
-	}
-	return out.Bytes()
+	return logtest.RecordBytes(t, rec)
 }

@@ -11,11 +11,12 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
+	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/xuri/excelize/v2"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
 
@@ -99,18 +100,7 @@ func parquetLog(t *testing.T) string {
 	}
 	rec := b.NewRecord()
 	defer rec.Release()
-	var out bytes.Buffer
-	w, err := pqarrow.NewFileWriter(schema, &out, parquet.NewWriterProperties(), pqarrow.DefaultWriterProps())
-	if err == nil {
-		err = w.Write(rec)
-	}
-	if err == nil {
-		err = w.Close()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out.String()
+	return string(logtest.RecordBytes(t, rec, parquet.WithCompression(compress.Codecs.Uncompressed)))
 }
 
 func TestFormats_GiveTheSameDatasetID(t *testing.T) {

@@ -1,7 +1,6 @@
 package logtest
 
 import (
-	"bytes"
 	"strconv"
 	"testing"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
-	"github.com/apache/arrow/go/v17/parquet/pqarrow"
 )
 
 // AnswerSchema returns the schema of the files that ParquetBytes writes.
@@ -49,24 +47,6 @@ func ParquetBytes(t testing.TB, rows []Answer, o ...parquet.WriterProperty) []by
 	rec := answerRecord(rows)
 	defer rec.Release()
 	return RecordBytes(t, rec, o...)
-}
-
-// RecordBytes returns a Parquet file that holds the given Arrow record batch.
-func RecordBytes(t testing.TB, rec arrow.Record, o ...parquet.WriterProperty) []byte {
-	t.Helper()
-	var out bytes.Buffer
-	o = append([]parquet.WriterProperty{parquet.WithCompression(compress.Codecs.Snappy)}, o...)
-	w, err := pqarrow.NewFileWriter(rec.Schema(), &out, parquet.NewWriterProperties(o...), pqarrow.NewArrowWriterProperties(pqarrow.WithStoreSchema()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Write(rec); err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return out.Bytes()
 }
 
 // UncompressedLarge returns writer properties that produce large, uncompressed files.
