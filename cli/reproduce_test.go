@@ -97,7 +97,8 @@ func TestModelReproduce_GivesSameWeightsFromManifest(t *testing.T) {
 	api := client.New([]string{url}, client.Options{})
 	defer api.Close()
 	for n, ref := range []string{"dkt@1", "dkt@2", "dkt"} {
-		// The runs need not leave any garbage, so this file shows that the collection has taken place.
+		// The first runs leave only checkpoints as garbage, and none if training ends before the background saver uploads one.
+		// This file shows that the collection has taken place.
 		if _, err := lake.Write(t.Context(), api.Blobs(), []byte(ref)); err != nil {
 			t.Fatal(err)
 		}
