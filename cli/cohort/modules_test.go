@@ -135,10 +135,11 @@ var linkedModules = map[string]string{
 // heavyPackages lists packages that must not be linked, even though they belong to modules in linkedModules. Each entry
 // gives the reason and the alternative.
 var heavyPackages = map[string]string{
-	"github.com/apache/arrow/go/v17/arrow/compute":   "it takes longer to compile than the rest of Arrow, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
-	"github.com/apache/arrow/go/v17/arrow/flight":    "it links gRPC, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
+	"github.com/apache/arrow/go/v17/arrow/compute": "it takes longer to compile than the rest of Arrow, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
+	"github.com/apache/arrow/go/v17/arrow/flight":  "it links gRPC, and comes with parquet/pqarrow: use parquet/file, as dataplane/lake does",
+	"github.com/goccy/go-json/internal":            "it takes longer to compile than most of Arrow, which alone imports it: go.mod has to replace the module by dataplane/support/gojson",
+
 	"github.com/apache/arrow/go/v17/parquet/pqarrow": "it compiles gRPC: use parquet/file, or logtest.RecordBytes in a test",
-	"github.com/goccy/go-json/internal":              "it takes longer to compile than most of Arrow, which alone imports it: go.mod has to replace the module by dataplane/support/gojson",
 }
 
 // Every module slows the build and enlarges the binary, so adding a module must be a deliberate decision.
