@@ -18,7 +18,8 @@ import (
 
 // keptSnapshots is the directory that holds one small snapshot for each feature level since level 5. Each snapshot has
 // a JSON file of its expected contents. Existing snapshots are never regenerated. To add a snapshot for a new level,
-// run the test below with COHORT_UPDATE=1 at the level's last commit.
+// run the test below with COHORT_UPDATE=1 at the level's last commit. If the previous release's snapshot is missing,
+// the same command saves it with that release's binary.
 const keptSnapshots = "testdata/snapshots"
 
 // Each stored snapshot can be restored completely, and the restored model serves requests.
@@ -29,7 +30,13 @@ func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 	previous := filepath.Join(keptSnapshots, fmt.Sprintf("level-%d.zip", wire.FeatureLevel-1))
 	oldest := filepath.Join(keptSnapshots, "level-5.zip")
 	if _, err := os.Stat(newest); err != nil && os.Getenv("COHORT_UPDATE") != "" {
-		keepSnapshot(t, newest)
+		keepSnapshot(t, binary(t), newest)
+	}
+	if _, err := os.Stat(previous); err != nil {
+		if os.Getenv("COHORT_UPDATE") == "" {
+			t.Fatalf("the previous release has no snapshot: %v; run this test with COHORT_UPDATE=1", err)
+		}
+		keepSnapshot(t, binaryBefore(t), previous)
 	}
 	all, err := filepath.Glob(keptSnapshots + "/*.zip")
 	if err != nil || len(all) == 0 {
@@ -71,10 +78,10 @@ func withoutLaterRuns(contents, saved map[string]string) map[string]string {
 // heldBy returns the path of the JSON file with a snapshot's expected contents.
 func heldBy(path string) string { return strings.TrimSuffix(path, ".zip") + ".json" }
 
-// keepSnapshot populates a small cluster, and saves its snapshot and its expected contents.
-func keepSnapshot(t *testing.T, path string) {
+// keepSnapshot populates a small cluster that runs the given binary, and saves its snapshot and its expected contents.
+func keepSnapshot(t *testing.T, program, path string) {
 	t.Helper()
-	s := newSiteOf(t, binary(t), Layout{Coordinators: 1, Workers: 2})
+	s := newSiteOf(t, program, Layout{Coordinators: 1, Workers: 2})
 	s.simulateFew(5, 30)
 	s.fill()
 	s.track()
