@@ -18,6 +18,8 @@ func TestUpgradeFinish_RequiresAllVotersToSupportFeatureLevel(t *testing.T) {
 	old.Level, old.Since = 4, 0
 	gone.Alive, gone.Level, gone.Since = false, 0, 0
 	joins.ID, joins.Voter, joins.Level = "c3", false, 4
+	newest := c1
+	newest.Level = wire.FeatureLevel
 	current := wire.Node{ID: "w1", Stages: stagekind.Versions()}
 	behind, down := wire.Node{ID: "w2"}, wire.Node{ID: "w3", Status: wire.NodeDown}
 	const returns = "is possible until 2026-12-18 04:30Z"
@@ -34,7 +36,12 @@ func TestUpgradeFinish_RequiresAllVotersToSupportFeatureLevel(t *testing.T) {
 		{"one is gone", "finish", 4, []wire.Coordinator{c1, gone}, 5, "coordinator c2, which is unreachable: start it, or remove it permanently", nil},
 		{"all know it", "status", 4, []wire.Coordinator{c1, c2, joins}, 0, returns, nil},
 		{"all know it", "finish", 4, []wire.Coordinator{c1, c2, joins}, 0, "feature level  5", nil},
-		{"a worker is old", "finish", 4, []wire.Coordinator{c1, c2}, 5, "feature level 5 has tasks that worker w2 cannot run: upgrade or stop the worker", []wire.NodeView{{Node: current}, {Node: behind}, {Node: down}}},
+		{
+			"a worker is old", "finish", 5,
+			[]wire.Coordinator{newest},
+			5, "has tasks that worker w2 cannot run: upgrade or stop the worker",
+			[]wire.NodeView{{Node: current}, {Node: behind}, {Node: down}},
+		},
 		{"nothing to do", "finish", 5, []wire.Coordinator{c1, c2}, 0, "finished", nil},
 	} {
 		f, url := newFake(t, map[string][]any{
@@ -49,7 +56,7 @@ func TestUpgradeFinish_RequiresAllVotersToSupportFeatureLevel(t *testing.T) {
 			t.Errorf("%s, %s: the leader was asked: %t", c.name, c.command, asked)
 		}
 		reminded := cohort(t, "", nil, "node", "coordinators", "--addr", url).err
-		if pending := c.level == 4; strings.Contains(reminded, "cohort operator upgrade finish") != pending {
+		if pending := c.level < c.all[0].Level; strings.Contains(reminded, "cohort operator upgrade finish") != pending {
 			t.Errorf("%s: node coordinators says %q", c.name, reminded)
 		}
 	}

@@ -1,0 +1,35 @@
+package wire_test
+
+import (
+	"slices"
+	"testing"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+func TestUpgradeWithWorkers_ListsOnlyWorkersKnownToBeOld(t *testing.T) {
+	t.Parallel()
+	withoutVersions := wire.Node{ID: "w1", Status: wire.NodeReady}
+	current := wire.Node{ID: "w1", Status: wire.NodeReady, Stages: stagekind.Versions()}
+	down := wire.Node{ID: "w1", Status: wire.NodeDown}
+	for _, c := range []struct {
+		name   string
+		level  int
+		worker wire.Node
+		want   []string
+	}{
+		{name: "the level stores no versions", level: wire.LevelVersions - 1, worker: withoutVersions},
+		{name: "the worker reports no versions", level: wire.LevelVersions, worker: withoutVersions, want: []string{"w1"}},
+		{name: "the worker is current", level: wire.LevelVersions, worker: current},
+		{name: "the worker is down", level: wire.LevelVersions, worker: down},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			upgrade := wire.Upgrade{Level: c.level, Next: wire.FeatureLevel}
+			got := upgrade.WithWorkers([]*wire.Node{&c.worker}).Workers
+			if !slices.Equal(got, c.want) {
+				t.Errorf("blocking workers = %v, want %v", got, c.want)
+			}
+		})
+	}
+}
