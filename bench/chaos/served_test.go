@@ -61,9 +61,19 @@ func newSite(t *testing.T) *site {
 // newSiteOf starts a cluster with the given binary and layout.
 func newSiteOf(t *testing.T, path string, l Layout) *site {
 	t.Helper()
+	s := configureSite(t, path, l, t.TempDir())
+	s.simulate(5)
+	s.start(s.IDs()...)
+	s.awaitWorkers(l.Workers)
+	return s
+}
+
+// configureSite writes the configuration files of a cluster to dir. It starts no process.
+func configureSite(t *testing.T, path string, l Layout, dir string) *site {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
-	c, err := l.Configure(path, t.TempDir())
+	c, err := l.Configure(path, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,15 +85,24 @@ func newSiteOf(t *testing.T, path string, l Layout) *site {
 	})
 	s := &site{Cluster: c, t: t, ctx: ctx, client: c.NewClient(), events: filepath.Join(t.TempDir(), "events.csv")}
 	t.Cleanup(s.client.HTTP.CloseIdleConnections)
-	s.simulate(5)
-	if err := c.Start(c.IDs()...); err != nil {
-		t.Fatal(err)
-	}
-	s.pollCommand("nodes", func() bool {
-		out, err := c.Command(ctx, "node", "list", "-q")
-		return err == nil && len(strings.Fields(out)) == l.Workers
-	})
 	return s
+}
+
+// start starts the given nodes.
+func (s *site) start(ids ...string) {
+	s.t.Helper()
+	if err := s.Start(ids...); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// awaitWorkers waits until the cluster lists n workers.
+func (s *site) awaitWorkers(n int) {
+	s.t.Helper()
+	s.pollCommand("nodes", func() bool {
+		out, err := s.Command(s.ctx, "node", "list", "-q")
+		return err == nil && len(strings.Fields(out)) == n
+	})
 }
 
 // simulate writes a simulated event log to s.events.
