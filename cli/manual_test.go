@@ -74,7 +74,7 @@ func TestManual_ExamplesRun(t *testing.T) {
 	}
 	item := strings.Fields(cohort(t, "", nil, "model", "items", "dkt", "-q", "--addr", url).out + " none")[0]
 	studentFiles := strings.NewReplacer(
-		"inactive.txt", write(t, "inactive.txt", "dormant\n"), "--to certificates", "--to "+dir, "ada.json", dir+"/ada.json")
+		"class.txt", write(t, "class.txt", "ada\n"), "--to certificates", "--to "+dir, "ada.json", dir+"/ada.json")
 	ran := 0
 	for _, p := range docs.Pages() {
 		if p.Name == "sizing" { // see TestManual_SizingGuideLeadsToNumberOfWorkers
