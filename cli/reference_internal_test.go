@@ -19,7 +19,7 @@ func TestReference_IsCurrent(t *testing.T) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "<!-- Generated from the help texts of the commands. Do not edit; run: %s -->\n", updateReference)
 	b.WriteString("# CLI reference\n\nThis page lists every command with its flags. [Commands](commands.md) explains environment variables,\n" +
-		"output formats and exit codes.\n\n## Common flags\n\nEvery command accepts these flags.\n"+
+		"output formats and exit codes.\n\n## Common flags\n\nEvery command accepts these flags.\n" +
 		"A command with other output formats lists them among its own flags.\n")
 	common, client := commonFlags([]string{"table", "json"}), clientFlags()
 	writeFlags(&b, common)
