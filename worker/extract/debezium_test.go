@@ -13,8 +13,8 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// useDebeziumRecipe takes the columns from the first job file of the manual's page. With scores, it takes the mapping
-// of `correct` from the page's advice on scores.
+// useDebeziumRecipe takes the columns from the first job file of the Kafka guide. With scores, it takes the mapping
+// of `correct` from that guide's advice on scores.
 func (p *topicPipeline) useDebeziumRecipe(withScores bool) {
 	page, err := os.ReadFile("../../cli/docs/kafka.md")
 	p.mustSucceed(err)

@@ -22,11 +22,11 @@ func fileMetadata(t testing.TB, s *arrow.Schema) metadata.KeyValueMetadata {
 	t.Helper()
 	var pairs metadata.KeyValueMetadata
 	for k, key := range s.Metadata().Keys() {
-		must(t, pairs.Append(key, s.Metadata().Values()[k]))
+		failOnError(t, pairs.Append(key, s.Metadata().Values()[k]))
 	}
 	var encoded bytes.Buffer
-	must(t, ipc.NewWriter(&encoded, ipc.WithSchema(s)).Close())
-	must(t, pairs.Append("ARROW:schema", base64.StdEncoding.EncodeToString(encoded.Bytes())))
+	failOnError(t, ipc.NewWriter(&encoded, ipc.WithSchema(s)).Close())
+	failOnError(t, pairs.Append("ARROW:schema", base64.StdEncoding.EncodeToString(encoded.Bytes())))
 	return pairs
 }
 
@@ -59,7 +59,7 @@ func fieldNode(t testing.TB, f arrow.Field, v parquet.Version) schema.Node {
 	if text, ok := f.Metadata.GetValue("PARQUET:field_id"); ok {
 		var err error
 		id, err = strconv.ParseInt(text, 10, 32)
-		must(t, err)
+		failOnError(t, err)
 	}
 	physical, logical := columnType(t, f.Type, v)
 	return schema.Must(schema.NewPrimitiveNodeLogical(f.Name, repetition, logical, physical, fixedLength(f.Type), int32(id)))
@@ -125,7 +125,7 @@ func fixedLength(kind arrow.DataType) int {
 	return -1
 }
 
-func must(t testing.TB, err error) {
+func failOnError(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

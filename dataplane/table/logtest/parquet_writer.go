@@ -33,9 +33,9 @@ func RecordBytes(t testing.TB, rec arrow.Record, o ...parquet.WriterProperty) []
 		for k, f := range rec.Schema().Fields() {
 			writeField(t, group, f, rec.Column(k), rows, 0)
 		}
-		must(t, group.Close())
+		failOnError(t, group.Close())
 	}
-	must(t, w.Close())
+	failOnError(t, w.Close())
 	return out.Bytes()
 }
 
@@ -63,7 +63,7 @@ func writeField(t testing.TB, group file.SerialRowGroupWriter, f arrow.Field, va
 		writeField(t, group, f.Type.(*arrow.ListType).ElemField(), values.ListValues(), elementSlots(values, slots, depth+1), depth+1)
 	default:
 		w, err := group.NextColumn()
-		must(t, err)
+		failOnError(t, err)
 		writeColumn(w, values, slots)
 	}
 }
