@@ -10,8 +10,8 @@ import (
 )
 
 var doubtfulLists = []struct{ name, text, column, wantErr string }{
-	{name: "sqlite3", text: "4|2024-01-15\n7|2023-11-02\n", wantErr: "line 1"},
-	{name: "sqlite3 with a header", text: "user_id|last_login\n4|2024-01-15\n", wantErr: "line 1"},
+	{name: "sqlite3", text: "312|north\n58|south\n", wantErr: "line 1"},
+	{name: "sqlite3 with a header", text: "student_id|campus\n312|north\n", wantErr: "line 1"},
 	{name: "sqlite3 with the columns user and id", text: "user|id\nada|4\n", wantErr: "line 1"},
 	{name: "sqlite3 line mode", text: "login = ada\n\nlogin = ben\n", wantErr: "line 1"},
 	{name: "sqlite3 quote mode", text: "'ada'\n'ben'\n", wantErr: "line 1"},
@@ -25,7 +25,7 @@ var doubtfulLists = []struct{ name, text, column, wantErr string }{
 	{name: "mysql", text: "+---------+\n| user_id |\n+---------+\n|       4 |\n", wantErr: "line 1"},
 	{name: "pandas DataFrame", text: "   user_id\n0        4\n", wantErr: "line 2"},
 	{name: "pandas footer", text: "user_id\n4\ndtype: int64\n", wantErr: "line 3"},
-	{name: "pandas without index", text: "4 2024-01-15\n7 2023-11-02\n", wantErr: "line 1"},
+	{name: "pandas without index", text: "312 2025-06-30\n58 2025-07-04\n", wantErr: "line 1"},
 	{name: "NumPy array", text: "[4]\n", wantErr: "line 1"},
 	{name: "column name", text: "pupil_no\nada\nben\n", wantErr: `--column "pupil_no"`},
 	{name: "unknown header", text: "\nMatrikel\n4\n7\n", wantErr: "line 2"},

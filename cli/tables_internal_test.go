@@ -28,7 +28,7 @@ const (
 )
 
 // longID returns an ID of 36 characters. Such IDs differ only at the end.
-func longID(n int) string { return fmt.Sprintf("5f0c2b1e-77aa-4c1d-9b20-%012d", n) }
+func longID(n int) string { return fmt.Sprintf("d41e8a63-0c59-4f72-a6b8-%012d", n) }
 
 // captureTerminal returns the text that write sends to a terminal of the standard width.
 func captureTerminal(t *testing.T, write func(terminal *os.File)) string {
@@ -204,7 +204,7 @@ func TestTables_CommandsKeepOutcomesAndAdviceAt80Columns(t *testing.T) {
 	t.Parallel()
 	url := serveLongTexts(t)
 	log := filepath.Join(t.TempDir(), "log.csv")
-	text := "user_id,problem_id,skill_id,correct,time\n"
+	text := "student,item,skill,correct,timestamp\n"
 	for k := range 20 {
 		text += fmt.Sprintf("%s,%s,%s,%d,%d\n", longID(k/2), longID(100), longID(200), k%2, k+1)
 	}

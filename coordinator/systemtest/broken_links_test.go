@@ -18,6 +18,17 @@ func (c *dividedCluster) brokenPairs() (pairs []string) {
 	return pairs
 }
 
+// awaitRecovery waits for the job to succeed before any team has used up its 30 seconds for connecting. Computing takes
+// no simulated time.
+func (c *dividedCluster) awaitRecovery() {
+	c.t.Helper()
+	c.await("job "+c.job, 25*time.Second, func() bool {
+		j, _ := c.view().Job(nil, c.job)
+		return j.Status.Final()
+	})
+	c.awaitEnd(wire.Done)
+}
+
 func TestDividedPipeline_AvoidsACutOffWorkerUntilItsLinksAreRepaired(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
@@ -26,7 +37,7 @@ func TestDividedPipeline_AvoidsACutOffWorkerUntilItsLinksAreRepaired(t *testing.
 		c.net.Mute("w1", "w3")
 		c.addWeek(0)
 		c.submit(3, true)
-		c.awaitEnd(wire.Done)
+		c.awaitRecovery()
 		if diff := gocmp.Diff([]string{"w1 w2", "w1 w3"}, c.brokenPairs()); diff != "" {
 			t.Errorf("broken links (-want +got):\n%s", diff)
 		}
@@ -40,5 +51,18 @@ func TestDividedPipeline_AvoidsACutOffWorkerUntilItsLinksAreRepaired(t *testing.
 
 		c.net.Heal("w1")
 		c.await("the end of the reports", time.Minute, func() bool { return len(c.brokenPairs()) == 0 })
+	})
+}
+
+func TestDividedPipeline_ContinuesWhenNoWorkerReachesAnother(t *testing.T) {
+	t.Parallel()
+	skipInLightRace(t)
+	withDividedCluster(t, 3, func(_ *testing.T, c *dividedCluster) {
+		c.net.Mute("w1", "w2")
+		c.net.Mute("w1", "w3")
+		c.net.Mute("w2", "w3")
+		c.addWeek(0)
+		c.submit(3, true)
+		c.awaitRecovery()
 	})
 }

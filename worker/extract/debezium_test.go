@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane"
+	"cohort/dataplane/lake"
 )
 
 // useDebeziumRecipe takes the columns from the first job file of the Kafka guide. With scores, it takes the mapping
@@ -86,5 +88,30 @@ func TestDebeziumRecipe_WaitsForRowsThatAreGradedLater(t *testing.T) {
 				t.Errorf("the outcomes differ (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+// A platform that merges two questions updates the item of each affected row.
+func TestDebeziumRecipe_MovesAnAnswerToItsNewItem(t *testing.T) {
+	t.Parallel()
+	p := newTopicPipeline(t)
+	p.useDebeziumRecipe(false)
+	p.produceChange("c", 1, 1, `"correct":true`)
+	p.produceChange("c", 2, 2, `"correct":false`)
+	p.expect(topicRun{}, "")
+
+	const update = `{"after":{"id":2,"user_id":7,"problem_id":1,"skill_id":5,"correct":false,"answered_at":"2026-03-02T09:02:00Z"},` +
+		`"op":"u","ts_us":3}`
+	p.broker.Produce(t, &kgo.Record{Topic: "a", Value: []byte(update)})
+	p.expect(topicRun{}, "")
+
+	var got []string
+	err := lake.ReadEvents(t.Context(), p.env.Blobs, p.result.ID, func(e dataplane.Event) error {
+		got = append(got, fmt.Sprintf("answer %s, item %s", e.ID, e.Item))
+		return nil
+	})
+	p.mustSucceed(err)
+	if diff := cmp.Diff([]string{"answer 1, item 1", "answer 2, item 1"}, got); diff != "" {
+		t.Errorf("the stored answers differ (-want +got):\n%s", diff)
 	}
 }
