@@ -18,16 +18,9 @@ func (c *dividedCluster) brokenPairs() (pairs []string) {
 	return pairs
 }
 
-// awaitRecovery waits for the job to succeed before any team has used up its 30 seconds for connecting. Computing takes
-// no simulated time.
-func (c *dividedCluster) awaitRecovery() {
-	c.t.Helper()
-	c.await("job "+c.job, 25*time.Second, func() bool {
-		j, _ := c.view().Job(nil, c.job)
-		return j.Status.Final()
-	})
-	c.awaitEnd(wire.Done)
-}
+// recoveryTime is the simulated time that a job may take despite broken links. It is shorter than the 30 seconds for
+// which a team waits for its connections.
+const recoveryTime = 25 * time.Second
 
 func TestDividedPipeline_AvoidsACutOffWorkerUntilItsLinksAreRepaired(t *testing.T) {
 	t.Parallel()
@@ -37,7 +30,7 @@ func TestDividedPipeline_AvoidsACutOffWorkerUntilItsLinksAreRepaired(t *testing.
 		c.net.Mute("w1", "w3")
 		c.addWeek(0)
 		c.submit(3, true)
-		c.awaitRecovery()
+		c.awaitEndWithin(recoveryTime, wire.Done)
 		if diff := gocmp.Diff([]string{"w1 w2", "w1 w3"}, c.brokenPairs()); diff != "" {
 			t.Errorf("broken links (-want +got):\n%s", diff)
 		}
@@ -63,6 +56,6 @@ func TestDividedPipeline_ContinuesWhenNoWorkerReachesAnother(t *testing.T) {
 		c.net.Mute("w2", "w3")
 		c.addWeek(0)
 		c.submit(3, true)
-		c.awaitRecovery()
+		c.awaitEndWithin(recoveryTime, wire.Done)
 	})
 }

@@ -158,7 +158,13 @@ func (c *dividedCluster) startSecondWeek(duplicates int) {
 // awaitEnd waits for the latest run to end with the wanted status.
 func (c *dividedCluster) awaitEnd(want wire.Status) wire.JobView {
 	c.t.Helper()
-	c.await("job "+c.job, 10*time.Minute, func() bool {
+	return c.awaitEndWithin(10*time.Minute, want)
+}
+
+// awaitEndWithin is awaitEnd with a limit on the simulated time.
+func (c *dividedCluster) awaitEndWithin(limit time.Duration, want wire.Status) wire.JobView {
+	c.t.Helper()
+	c.await("job "+c.job, limit, func() bool {
 		j, _ := c.view().Job(nil, c.job)
 		return j.Status.Final()
 	})
