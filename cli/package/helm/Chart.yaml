@@ -3,4 +3,4 @@ name: cohort
 description: Trains, evaluates and serves knowledge-tracing models
 type: application
 version: 2.0.0
-appVersion: "1.26.0"
+appVersion: "1.27.0"
