@@ -13,7 +13,7 @@ import (
 
 // PreviousRelease is the commit that tests build as the previous release: the last commit before wire.FeatureLevel was
 // raised. A cluster can be downgraded to that release until the upgrade is finished.
-const PreviousRelease = "61285305504693cebff2b8d2a883f9b3e928fb4d"
+const PreviousRelease = "da84541c85aa83e04a453a07263a5de1f67d12d4"
 
 // ErrNoHistory indicates that a commit is missing from this clone of the repository.
 var ErrNoHistory = errors.New("the commit is missing from this clone, which may be shallow")

@@ -7,7 +7,7 @@
 package featurelevel
 
 // Newest is the highest level that this binary supports.
-const Newest = 27
+const Newest = 28
 
 // Levels 1 to 4.
 const (
@@ -410,4 +410,10 @@ const (
 	FirstDatasetNames = 27
 	// WrongValues lets data.columns.correct.wrong list several values.
 	WrongValues = 27
+)
+
+// Level 28.
+const (
+	// WorkerHistories records which workers took part in a training run, with their steps and how they left.
+	WorkerHistories = 28
 )
