@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -16,23 +17,24 @@ const maxDrawn = 40
 // isLarge reports whether a job has too many stages to show individually.
 func isLarge(j wire.JobView) bool { return len(j.Stages)+j.LeftOut > maxDrawn }
 
-// drawGraph draws stages from left to right, each after its last dependency. A stage with several dependencies lists
-// them in parentheses. So does a stage that would exceed width, and therefore starts a new line. A width of 0 means no limit.
+// drawGraph draws stages from left to right, each after its longest chain of dependencies. A stage with several
+// dependencies lists them in parentheses. So does a stage that would exceed width, and therefore starts a new line. A width of 0
+// means no limit.
 //
 //	extract ─ validate ─┬ features
 //	                    └ shard ─ train ─ evaluate
 //	register (evaluate) ─ promote
 func drawGraph(stages []wire.StageView, width int) []string {
 	d := drawing{next: map[string][]wire.StageView{}, width: cmp.Or(width, math.MaxInt)}
-	known := map[string]bool{}
-	for _, s := range stages {
+	depth := map[string]int{} // number of stages in the longest chain that ends with a stage
+	for k, s := range stages {
 		parent := ""
-		for _, a := range s.After {
-			if known[a] {
-				parent = a
+		for _, earlier := range stages[:k] { // the earliest stage wins a tie, and a job lists its training before its baseline
+			if slices.Contains(s.After, earlier.Name) && depth[earlier.Name] > depth[parent] {
+				parent = earlier.Name
 			}
 		}
-		known[s.Name] = true
+		depth[s.Name] = depth[parent] + 1
 		d.next[parent] = append(d.next[parent], s)
 	}
 	for _, root := range d.next[""] {

@@ -34,11 +34,28 @@ func TestGraph_DrawsStagesLeftToRight(t *testing.T) {
 		after("a"), after("b", "a"), after("x", "b"), after("y", "b"), after("c", "a"), after("d", "b", "c"), after("e", "d"), after("f"),
 	}, 0), "\n")
 	want := `a ─┬ b ─┬ x
-   │    └ y
-   └ c ─ d (b, c) ─ e
+   │    ├ y
+   │    └ d (b, c) ─ e
+   └ c
 f`
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestGraph_DrawsStageAfterLongestChain(t *testing.T) {
+	t.Parallel()
+	stages := []wire.StageView{
+		after("read"), after("summary", "read"), after("split", "read"), after("fit", "split"), after("mean", "split"),
+		after("test", "mean", "fit"), after("publish", "test", "summary"),
+	}
+	want := []string{
+		"read ─┬ summary",
+		"      └ split ─┬ fit ─ test (mean, fit) ─ publish (test, summary)",
+		"               └ mean",
+	}
+	if d := cmp.Diff(want, drawGraph(stages, 0)); d != "" {
+		t.Errorf("graph (-want +got):\n%s", d)
 	}
 }
 
