@@ -154,7 +154,9 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 		ReportLinks: func(links wire.Links) { n.reports.setLinks(t.token(), links) },
 		Commit:      func(ctx context.Context, plan string) (string, bool, error) { return n.commitPlan(ctx, t, plan) },
 		Checkpoint:  func(ctx context.Context, c wire.Checkpoint) error { return n.putCheckpoint(ctx, t, c) },
-		Epochs:      func(ctx context.Context, epochs []wire.EpochMetrics) error { return n.putEpochs(ctx, t, epochs) },
+		Epochs: func(ctx context.Context, epochs []wire.EpochMetrics, steps *wire.RoundSteps) error {
+			return n.putEpochs(ctx, t, epochs, steps)
+		},
 		Ready:       func(ctx context.Context, addr string) error { return n.reportReady(ctx, t, addr) },
 	}, t.a)
 }
@@ -200,10 +202,10 @@ func (n *Node) putCheckpoint(ctx context.Context, t *runningTask, c wire.Checkpo
 	return cmp.Or(err, out.Err())
 }
 
-// putEpochs adds per-epoch metrics to the task's stage, under the task's lease.
-func (n *Node) putEpochs(ctx context.Context, t *runningTask, epochs []wire.EpochMetrics) error {
+// putEpochs adds per-epoch metrics and the steps of a round to the task's stage, under the task's lease.
+func (n *Node) putEpochs(ctx context.Context, t *runningTask, epochs []wire.EpochMetrics, steps *wire.RoundSteps) error {
 	return callUntilAnswered(ctx, t.lease, func(ctx context.Context) error {
-		out, err := n.cfg.API.PutEpochs(ctx, wire.PutEpochs{Task: t.a.Task.ID, Token: t.a.Task.Token, Epochs: epochs})
+		out, err := n.cfg.API.PutEpochs(ctx, wire.PutEpochs{Task: t.a.Task.ID, Token: t.a.Task.Token, Epochs: epochs, Steps: steps})
 		return cmp.Or(err, out.Err())
 	})
 }

@@ -103,7 +103,7 @@ func trainInProcess(b *testing.B, students task.Shards, blobs *traintest.Blobs, 
 		Blobs: blobs, Shards: students, Hub: members.Hubs[0], Dial: traintest.Dial, Logger: slog.New(slog.DiscardHandler),
 		Progress: func(wire.Progress) {}, RequestRound: func(*wire.RoundRequest) {},
 		Checkpoint: func(context.Context, wire.Checkpoint) error { return nil },
-		Epochs:     func(context.Context, []wire.EpochMetrics) error { return nil },
+		Epochs:     func(context.Context, []wire.EpochMetrics, *wire.RoundSteps) error { return nil },
 	}
 	a := members.Assignment(b, 0, s)
 	env.Cores = runtime.GOMAXPROCS(0)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -155,7 +156,35 @@ func (s *trainingSimulation) awaitEnd() *wire.TrainingView {
 	if err != nil || len(m.Stages) != 1 || len(m.Stages[0].Epochs) != 30 || m.Stages[0].Planned != 30 {
 		s.t.Errorf("the metrics of 30 epochs are %+v, %v", m, err)
 	}
+	checkWorkerHistory(s.t, j.Training)
 	return j.Training
+}
+
+// checkWorkerHistory checks that the workers of a finished training run account for each step and for all of the work.
+func checkWorkerHistory(t *testing.T, training *wire.TrainingView) {
+	t.Helper()
+	covered := int64(0)
+	work := 0.0
+	finishedAt := int64(0)
+	for _, w := range training.Workers {
+		if w.FirstStep > covered+1 {
+			t.Errorf("no worker has the steps %d to %d: %+v", covered+1, w.FirstStep-1, training.Workers)
+		}
+		if w.Left == "" {
+			t.Errorf("worker %s still trains, want it to have left", w.Node)
+		}
+		if w.Left == wire.WorkerFinished {
+			finishedAt = max(finishedAt, w.LastStep)
+		}
+		covered = max(covered, w.LastStep)
+		work += w.Fraction
+	}
+	if finishedAt == 0 || finishedAt%30 != 0 {
+		t.Errorf("the training run finished at step %d, want the end of epoch 30", finishedAt)
+	}
+	if math.Abs(work-1) > 1e-9 {
+		t.Errorf("the workers' fractions add up to %v, want 1", work)
+	}
 }
 
 // kill stops a worker as kill -9 does: the others only see that its connections are reset.

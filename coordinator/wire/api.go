@@ -150,8 +150,8 @@ func (m Membership) AtLeast(old Membership) Membership {
 	return m
 }
 
-// TrainingView has the membership statistics of a job's training run, as reported by the member that has seen the most
-// changes.
+// TrainingView describes how a job's training run was distributed. Members describes only the newest round. The counts of
+// recoveries are those of the member that has seen the most changes.
 type TrainingView struct {
 	Stage      string       `json:"stage"`
 	Round      uint64       `json:"round"`
@@ -164,6 +164,16 @@ type TrainingView struct {
 	WorstMS    int64        `json:"worst_recovery_ms"`
 	Members    []MemberView `json:"members"`
 	Limit      int          `json:"limit,omitempty"` // Stage.Limit, if the round has reached it
+
+	// Workers lists the workers of the whole training run, in the order in which they joined. It is empty below feature level 28.
+	Workers []TrainingWorker `json:"workers,omitempty"`
+	// WorkersOmitted is the number of earlier entries that Workers no longer has.
+	WorkersOmitted int `json:"workers_omitted,omitempty"`
+	// WaitFraction is the fraction of a step that a worker spent outside the computation of its gradients: in the allreduce,
+	// waiting for other workers, and updating the weights. It is the latest measurement with several workers, and WaitWorkers is
+	// their number. Both are absent if no such round lasted long enough.
+	WaitFraction float64 `json:"wait_fraction,omitempty"`
+	WaitWorkers  int     `json:"wait_workers,omitempty"`
 }
 
 // MemberView is one member of the newest round.

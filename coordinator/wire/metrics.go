@@ -26,13 +26,17 @@ type PutEpochs struct {
 	Task   string         `json:"task"`
 	Token  uint64         `json:"token"`
 	Epochs []EpochMetrics `json:"epochs"`
+	// Steps updates the stage's WorkerHistory, if it has one.
+	Steps *RoundSteps `json:"steps,omitempty"`
 }
 
-// StageEpochs is the record of a training stage's epochs, in order.
+// StageEpochs is the record of a training stage's epochs, in order, and of the workers that trained them.
 type StageEpochs struct {
 	Job    string         `json:"job"`
 	Stage  string         `json:"stage"`
 	Epochs []EpochMetrics `json:"epochs"`
+	// History is absent for trials and folds, and below feature level 28.
+	History *WorkerHistory `json:"history,omitempty"`
 	Meta
 }
 

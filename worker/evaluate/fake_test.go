@@ -35,7 +35,7 @@ func (r *round) env(rank int) task.Env {
 		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank], Dial: traintest.Dial,
 		RequestRound: func(*wire.RoundRequest) {}, Progress: func(wire.Progress) {},
 		Checkpoint: func(context.Context, wire.Checkpoint) error { return nil },
-		Epochs:     func(context.Context, []wire.EpochMetrics) error { return nil },
+		Epochs:     func(context.Context, []wire.EpochMetrics, *wire.RoundSteps) error { return nil },
 		Logger:     slog.New(slog.DiscardHandler),
 	}
 }

@@ -108,8 +108,9 @@ type Env struct {
 	RequestRound func(*wire.RoundRequest)
 	// Checkpoint makes c the stage's newest checkpoint. It blocks until the coordinator has responded.
 	Checkpoint func(ctx context.Context, c wire.Checkpoint) error
-	// Epochs adds the metrics of epochs to the stage. It blocks until the coordinator has accepted or rejected them.
-	Epochs func(ctx context.Context, epochs []wire.EpochMetrics) error
+	// Epochs adds the metrics of epochs and the steps of a round to the stage. steps may be nil. It blocks until the coordinator
+	// has accepted or rejected them.
+	Epochs func(ctx context.Context, epochs []wire.EpochMetrics, steps *wire.RoundSteps) error
 	// Ready reports the address at which the task serves, or an empty address when it stops. It blocks like Epochs.
 	Ready func(ctx context.Context, addr string) error
 }

@@ -70,7 +70,7 @@ func (a *auditor) beginRound(kind int64, p *kernels.Params) error {
 	weights := gathered[1]
 	for rank := range a.member.Size {
 		if weights[rank] != weights[a.ownerFor(rank)] {
-			return &ArithmeticError{text: "the members' weights differ, so training restarts from scratch"}
+			return &ArithmeticError{text: "the workers' weights differ, so training restarts from scratch"}
 		}
 	}
 	return nil

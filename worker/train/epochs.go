@@ -19,22 +19,24 @@ const (
 // lastReportTimeout limits how long a finished training run waits for its last report to be sent.
 const lastReportTimeout = 10 * time.Second
 
-// epochReporter sends per-epoch metrics to the coordinator in the background, so that training never waits for the
-// coordinator. Short epochs are batched into one report.
+// epochReporter sends per-epoch metrics and the steps of rounds to the coordinator in the background, so that training never
+// waits for the coordinator. Short epochs are batched into one report.
 type epochReporter struct {
 	env    task.Env
 	flush  chan struct{} // closed by finish to send the remaining epochs
+	wake   chan struct{} // ends a pause early
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
 	mu     sync.Mutex
 	epochs []wire.EpochMetrics // all epochs so far; the slice is replaced, never modified
+	steps  *wire.RoundSteps    // the newest steps; replaced, never modified
 }
 
 // startEpochReporter starts a reporter. The caller must call finish.
 func startEpochReporter(ctx context.Context, env task.Env) *epochReporter {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &epochReporter{env: env, flush: make(chan struct{}), cancel: cancel}
+	r := &epochReporter{env: env, flush: make(chan struct{}), wake: make(chan struct{}, 1), cancel: cancel}
 	r.wg.Go(func() { r.run(ctx) })
 	return r
 }
@@ -46,26 +48,44 @@ func (r *epochReporter) report(epochs []wire.EpochMetrics) {
 	r.epochs = epochs
 }
 
-func (r *epochReporter) latest() []wire.EpochMetrics {
+// reportSteps replaces the steps that go out with the next report.
+func (r *epochReporter) reportSteps(steps *wire.RoundSteps) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.epochs
+	r.steps = steps
 }
 
-// run sends new epochs until finish is called or ctx ends. After a rejection it resends all epochs, because
+// sendNow makes the reporter send its next report without a pause. It does not wait.
+func (r *epochReporter) sendNow() {
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (r *epochReporter) latest() ([]wire.EpochMetrics, *wire.RoundSteps) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.epochs, r.steps
+}
+
+// run sends new epochs and steps until finish is called or ctx ends. After a rejection it resends all epochs, because
 // coordinators do not store any epochs while a cluster upgrade is unfinished.
 func (r *epochReporter) run(ctx context.Context) {
 	sent := 0
+	var sentSteps *wire.RoundSteps
 	pause := epochReportPause
 	for {
 		isLastReport := r.sleep(ctx, pause)
 		pause = epochReportPause
-		if epochs := r.latest(); len(epochs) != sent {
-			err := r.env.Epochs(ctx, epochs[sent:])
+		if epochs, steps := r.latest(); len(epochs) != sent || steps != sentSteps {
+			err := r.env.Epochs(ctx, epochs[sent:], steps)
 			sent = len(epochs)
+			sentSteps = steps
 			if err != nil {
 				r.env.Logger.Debug("metrics of epochs not stored yet", "error", err)
 				sent = 0
+				sentSteps = nil
 				pause = rejectedReportPause
 			}
 		}
@@ -75,12 +95,14 @@ func (r *epochReporter) run(ctx context.Context) {
 	}
 }
 
-// sleep waits for d and returns false. If finish is called or ctx ends, it returns true immediately.
+// sleep waits for d or for a call of sendNow, and returns false. If finish is called or ctx ends, it returns true immediately.
 func (r *epochReporter) sleep(ctx context.Context, d time.Duration) (ended bool) {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
 	case <-t.C:
+		return false
+	case <-r.wake:
 		return false
 	case <-r.flush:
 	case <-ctx.Done():

@@ -51,13 +51,14 @@ func TestEpochReporter_BatchesEpochsAndResendsAfterRejection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var calls []string
 		begin := time.Now()
-		env := task.Env{Logger: slog.New(slog.DiscardHandler), Epochs: func(_ context.Context, epochs []wire.EpochMetrics) error {
+		env := task.Env{Logger: slog.New(slog.DiscardHandler)}
+		env.Epochs = func(_ context.Context, epochs []wire.EpochMetrics, _ *wire.RoundSteps) error {
 			calls = append(calls, fmt.Sprintf("%v: %d–%d", time.Since(begin), epochs[0].Epoch, epochs[len(epochs)-1].Epoch))
 			if len(calls) == 3 {
 				return errors.New("refused")
 			}
 			return nil
-		}}
+		}
 		r := startEpochReporter(t.Context(), env)
 		var history []dkt.EpochReport
 		for epoch := 1; epoch <= 30; epoch++ {
@@ -80,10 +81,11 @@ func TestEpochReporter_BatchesEpochsAndResendsAfterRejection(t *testing.T) {
 func TestEpochReporter_TimesOutIfCoordinatorIsUnreachable(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		env := task.Env{Logger: slog.New(slog.DiscardHandler), Epochs: func(ctx context.Context, _ []wire.EpochMetrics) error {
+		env := task.Env{Logger: slog.New(slog.DiscardHandler)}
+		env.Epochs = func(ctx context.Context, _ []wire.EpochMetrics, _ *wire.RoundSteps) error {
 			<-ctx.Done()
 			return ctx.Err()
-		}}
+		}
 		r := startEpochReporter(t.Context(), env)
 		r.report(epochMetrics([]dkt.EpochReport{{Epoch: 1}}, nil))
 		begin := time.Now()

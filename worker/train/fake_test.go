@@ -31,6 +31,7 @@ type round struct {
 	checkpoints []wire.Checkpoint
 	progress    []wire.Progress
 	epochs      []wire.EpochMetrics
+	steps       []wire.RoundSteps
 	onSave      func(wire.Checkpoint) // called with each checkpoint
 	refuse      error                 // error that Checkpoint returns
 }
@@ -63,10 +64,13 @@ func (r *round) env(rank int) task.Env {
 			r.checkpoints = append(r.checkpoints, c)
 			return r.refuse
 		},
-		Epochs: func(_ context.Context, epochs []wire.EpochMetrics) error {
+		Epochs: func(_ context.Context, epochs []wire.EpochMetrics, steps *wire.RoundSteps) error {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			r.epochs = append(r.epochs, epochs...)
+			if steps != nil {
+				r.steps = append(r.steps, *steps)
+			}
 			return nil
 		},
 		Logger: slog.New(slog.DiscardHandler),

@@ -25,6 +25,8 @@ type member struct {
 	saver   *saver
 	monitor *monitor
 	rounds  *rounds.Member
+
+	hasHistory bool // false for trials and folds; see wire.WorkerHistory
 }
 
 // newMember returns a member that starts from the state st, or from the round's state if st is nil. The caller must
@@ -40,6 +42,8 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 		gang:  a.Stage.Run == jobfile.Gang,
 		st:    st,
 		saver: newSaver(ctx, j.env, a.Stage.Job+"/"+a.Stage.Name),
+
+		hasHistory: a.Stage.Of == "",
 	}
 	reporter := startEpochReporter(ctx, j.env)
 	m.monitor = newMonitor(m.env, m.saver, reporter, j.config)
@@ -117,6 +121,9 @@ func (m *member) takePartInRound(ctx context.Context, g *collective.Group, r wir
 	if errors.Is(err, dkt.ErrTurn) {
 		return rounds.ErrReplaced
 	}
+	if err != nil {
+		m.monitor.recordBreak()
+	}
 	return err
 }
 
@@ -128,6 +135,10 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, member d
 
 	b := newBalancer(g, member, m.monitor.now)
 	b.computed = m.rounds.Computed()
+	if m.hasHistory {
+		m.monitor.steps = &roundSteps{round: r, balancer: b}
+		defer m.monitor.reportSteps()
+	}
 	if member.Size > 1 {
 		member.Deal = b.partition
 	}

@@ -40,6 +40,8 @@ type monitor struct {
 	pace        paceMeter
 	reportsPace bool // true for rank 0 of an elastic stage
 
+	steps *roundSteps // nil unless the stage has a worker history
+
 	savesCheckpoints bool      // true for rank 0, which alone saves checkpoints
 	lastSave         time.Time // when a state was last handed to the saver
 
@@ -116,6 +118,7 @@ func (m *monitor) StepDone(r dkt.StepReport, state func() (*dkt.State, error)) {
 
 	now := m.now()
 	m.countStep(now)
+	m.recordStep(r)
 	m.env.Logger.Debug("step done", "epoch", r.Epoch, "step", r.Step)
 	if r.Step == r.Steps { // validation comes next
 		m.pauseRate(now)
@@ -156,15 +159,16 @@ func (m *monitor) saveIfDue(state func() (*dkt.State, error)) {
 	m.queueCheckpoint(st)
 }
 
-// queueCheckpoint hands a state to the saver.
+// queueCheckpoint hands a state to the saver, and reports the steps that led to it.
 func (m *monitor) queueCheckpoint(st *dkt.State) {
+	m.reportSteps()
 	m.saver.enqueue(st, m.membership().Round)
 	m.lastSave = m.now()
 }
 
 // waitingProgress returns the progress of a member that waits for a round. st is nil before the first round.
 func (m *monitor) waitingProgress(st *dkt.State) wire.Progress {
-	const message = "waiting for the other members"
+	const message = "waiting for the other workers"
 	if st == nil {
 		return wire.Progress{Message: message, Epochs: m.config.PlannedEpochs(0)}
 	}

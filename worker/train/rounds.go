@@ -13,7 +13,7 @@ type roundStats struct {
 	recent        []time.Duration // durations of up to recentSteps recent steps in this round
 	steps         int             // steps completed in this round
 	reducing      int64           // statePosition of the step whose gradients are being summed; 0 between steps
-	lost          bool            // the previous round broke during a step
+	lost          bool            // a round has broken since the last step
 	resuming      bool            // true after a change of round, until the new round's first step completes
 	receivedState bool            // the member received its state from a peer, so its wait does not count as recovery time
 }
@@ -24,8 +24,7 @@ const recentSteps = 5
 // begin records the start of a round. position is the statePosition of the round's initial state. A member that has
 // just received its state from a peer counts as a newcomer, so it records no recovery.
 func (r *roundStats) begin(number uint64, position int64) {
-	wasInterrupted := r.reducing != 0
-	r.lost = wasInterrupted && !r.receivedState
+	r.lost = r.lost && !r.receivedState
 	if r.reducing == position { // the interrupted step is computed again
 		r.membership.Twice++
 	}
@@ -38,7 +37,7 @@ func (r *roundStats) begin(number uint64, position int64) {
 }
 
 // stepDone records a completed step. It returns the time since the previous step, and whether this is the first step
-// after a change of round. That first step counts as a recovery if the previous round broke during a step. The first
+// after a change of round. That first step counts as a recovery if a round has broken since the previous step. The first
 // step of a round is left out of r.recent, because its duration includes the wait for the round.
 func (r *roundStats) stepDone(now time.Time) (sincePrevious time.Duration, isFirstAfterChange bool) {
 	isFirstAfterChange = r.resuming
@@ -55,6 +54,7 @@ func (r *roundStats) stepDone(now time.Time) (sincePrevious time.Duration, isFir
 		r.membership.WorstMS = max(r.membership.WorstMS, r.membership.LastMS)
 	}
 	r.lastStep = now
+	r.lost = false
 	r.resuming = false
 	r.reducing = 0
 	r.steps++
@@ -79,6 +79,13 @@ func (m *monitor) beginReduce(epoch, step uint32, share int) {
 	defer m.mu.Unlock()
 	m.rounds.membership.Share = share
 	m.rounds.reducing = statePosition(int(epoch), int(step))
+}
+
+// recordBreak records that the round has ended abruptly, during a step or between steps.
+func (m *monitor) recordBreak() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.rounds.lost = true
 }
 
 // recordReceivedState records that the member received the training state from another member.

@@ -118,9 +118,9 @@ func (p *Progress) put(q wire.Progress) {
 	p.jobs[job][q.Task] = q
 }
 
-// addReports adds the round statistics that the workers of a distributed training run have reported to t.
+// addReports updates t with the workers' progress reports, which are more recent than the stored statistics.
 func addReports(t *wire.TrainingView, reports map[string]wire.Progress) {
-	var all wire.Membership
+	all := wire.Membership{Twice: t.Twice, Reload: t.Reloads, Recoveries: t.Recoveries, LastMS: t.LastMS, WorstMS: t.WorstMS}
 	for _, q := range reports {
 		if stage := strings.Split(q.Task, "/"); q.Membership != nil && stage[1] == t.Stage {
 			all = all.AtLeast(*q.Membership)
@@ -135,6 +135,14 @@ func addReports(t *wire.TrainingView, reports map[string]wire.Progress) {
 		m := &t.Members[k]
 		if q := reports[m.Task].Membership; q != nil && q.Round == t.Round {
 			m.Share = q.Share
+		}
+	}
+	for k := range t.Workers {
+		worker := &t.Workers[k]
+		q := reports[worker.Task]
+		isTraining := worker.Left == "" && worker.FirstStep > 0
+		if isTraining && q.Membership != nil && q.Membership.Round == t.Round {
+			worker.LastStep = max(worker.LastStep, q.Done)
 		}
 	}
 }

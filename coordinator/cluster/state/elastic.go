@@ -32,6 +32,7 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 		round.Members = append(round.Members, member)
 	}
 	t.put(tableRounds, &round)
+	t.recordMembers(s, &round)
 	t.setStage(*s, func(s *wire.Stage) { s.Round = t.index })
 	return s.Name, nil
 }

@@ -98,7 +98,8 @@ func (g *generator) train(a wire.Assignment) {
 			checkpoint.Epoch += s.Checkpoint.Epoch
 		}
 		g.propose(wire.CmdPutCheckpoint, wire.PutCheckpoint{Task: a.Task.ID, Token: a.Task.Token, Checkpoint: checkpoint})
-		g.propose(wire.CmdPutEpochs, wire.PutEpochs{Task: a.Task.ID, Token: a.Task.Token, Epochs: epochs(checkpoint.Epoch)})
+		steps := &wire.RoundSteps{Round: s.Round, FirstStep: int64(checkpoint.Epoch), LastStep: 10 * int64(checkpoint.Epoch)}
+		g.propose(wire.CmdPutEpochs, wire.PutEpochs{Task: a.Task.ID, Token: a.Task.Token, Epochs: epochs(checkpoint.Epoch), Steps: steps})
 	}
 }
 

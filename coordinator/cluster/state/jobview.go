@@ -105,7 +105,7 @@ func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.Stag
 			tasks = append(tasks, v.Tasks(nil, s.Job, part.Name)...)
 		}
 	}
-	view.Workers = workersOf(tasks)
+	view.Workers = workersOf(tasks, v.workerHistory(w, s).Workers)
 	view.Usage = sumUsage(tasks)
 	return view
 }

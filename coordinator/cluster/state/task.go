@@ -354,6 +354,7 @@ func (t *tx) returnToPending(task *wire.Task, s *wire.Stage, cause wire.Cause, t
 		reason += ": " + text
 	}
 
+	t.recordDeparture(task, departureForCause(cause, task.Recalled))
 	released := []*wire.Task{task}
 	if s.Run == jobfile.Gang {
 		released = t.tasks(s.Job, s.Name)

@@ -1,11 +1,13 @@
 package state
 
 import (
+	"slices"
+
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
-// trainingView describes the newest round of a job's running elastic stage, or else of the last elastic stage that ran.
+// trainingView describes the rounds and workers of a job's running elastic stage, or else of the last elastic stage that ran.
 // It returns nil if there is no round yet. The caller fills in the members' progress reports.
 func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
 	stage := findTrainingStage(stages)
@@ -30,7 +32,38 @@ func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
 	for rank, member := range round.Members {
 		view.Members = append(view.Members, wire.MemberView{Member: member, Rank: rank})
 	}
+	addHistory(view, v.workerHistory(w, stage))
 	return view
+}
+
+// workerHistory returns a stage's worker history, which is empty if the stage has none.
+func (v *View) workerHistory(w *Watch, s *wire.Stage) wire.WorkerHistory {
+	if !hasWorkerHistory(s) {
+		return wire.WorkerHistory{}
+	}
+	record, ok := getRecord[wire.StageEpochs](v, w, tableEpochs, s.Job, s.Name)
+	if !ok || record.History == nil {
+		return wire.WorkerHistory{}
+	}
+	return *record.History
+}
+
+// addHistory copies a worker history to a view, and computes its fractions.
+func addHistory(view *wire.TrainingView, h wire.WorkerHistory) {
+	view.Workers = slices.Clone(h.Workers)
+	for k, worker := range view.Workers {
+		view.Workers[k].Fraction = float64(worker.Work) / float64(max(h.Work, 1))
+	}
+	view.WorkersOmitted = h.Omitted
+	view.Twice = h.Recovery.Twice
+	view.Reloads = h.Recovery.Reload
+	view.Recoveries = h.Recovery.Recoveries
+	view.LastMS = h.Recovery.LastMS
+	view.WorstMS = h.Recovery.WorstMS
+	if pace := h.Pace; pace != nil && pace.ComputeNS < pace.StepNS {
+		view.WaitFraction = 1 - float64(pace.ComputeNS)/float64(pace.StepNS)
+		view.WaitWorkers = len(pace.Shares)
+	}
 }
 
 // findTrainingStage returns the first running elastic training stage, or else the last such stage that ran, or nil. It

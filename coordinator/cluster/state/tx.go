@@ -136,7 +136,11 @@ func (t *tx) setStage(s wire.Stage, change func(*wire.Stage)) {
 // that belong to one assignment: the service address and the recall reason.
 func (t *tx) setTask(task wire.Task, change func(*wire.Task)) {
 	token := task.Token
+	wasRunning := task.Status == wire.Running
 	change(&task)
+	if wasRunning && task.Status != wire.Running {
+		t.recordDeparture(&task, departureForStatus(task.Status))
+	}
 	if task.Token != token || task.Status != wire.Running {
 		task.Addr = ""
 		task.Recalled = ""

@@ -50,9 +50,12 @@ func sumUsage(tasks []*wire.Task) *wire.StageUsage {
 	return &sum
 }
 
-// workersOf returns the sorted IDs of the workers on which tasks run or have last run.
-func workersOf(tasks []*wire.Task) []string {
+// workersOf returns the sorted IDs of the workers on which tasks run or have last run, and of those in a stage's history.
+func workersOf(tasks []*wire.Task, history []wire.TrainingWorker) []string {
 	workers := map[string]bool{}
+	for _, worker := range history {
+		workers[worker.Node] = true
+	}
 	for _, task := range tasks {
 		if task.Node != "" {
 			workers[task.Node] = true

@@ -30,7 +30,7 @@ func (p *planner) drainNode(n *wire.Node) {
 		}
 	}
 	if len(tasks) > 0 {
-		p.recallTasks(tasks, "left worker "+n.ID+", which is draining")
+		p.recallTasks(tasks, "released, because worker "+n.ID+" is draining")
 	}
 }
 
