@@ -79,35 +79,8 @@ func (p *program) printJob(ctx context.Context, api *client.Client, j wire.JobVi
 	if j.LeftOut > 0 {
 		p.printf("\n%s; %s are not shown (use --stages all to show them)\n", progress.StageCounts(j), groupDigits(int64(j.LeftOut)))
 	}
-	p.printTraining(j.Training)
 	if j.IdleNote != "" {
 		p.printf("\n%s\n", oneLine(j.IdleNote))
 	}
 	return p.printJobOutcome(ctx, api, j)
-}
-
-// printTraining prints the workers of the training run, and what it cost to recover from lost workers.
-func (p *program) printTraining(t *wire.TrainingView) {
-	if t == nil {
-		return
-	}
-	p.printf("\nround %s, %s", groupDigits(int64(t.Rounds)), plural(len(t.Members), "member"))
-	for k, m := range t.Members {
-		p.printf("%s%s", map[bool]string{true: ": ", false: ", "}[k == 0], m.Node)
-		if m.Share > 0 && len(t.Members) > 1 {
-			p.printf(" %.0f %%", float64(m.Share)/10)
-		}
-	}
-	p.printf("\n")
-	if t.Limit > 0 {
-		p.printf("limited to %s: more workers would mostly wait for each other; see cohort docs distributed-training\n", plural(t.Limit, "member"))
-	}
-	if t.Losses == 0 {
-		return
-	}
-	p.printf("%s lost: no step for %.2f s at the longest, %s computed twice", plural(t.Losses, "member"), float64(t.WorstMS)/1000, plural(t.Twice, "step"))
-	if t.Reloads > 0 {
-		p.printf(", %s read again", plural(t.Reloads, "checkpoint"))
-	}
-	p.printf("\n")
 }

@@ -64,8 +64,11 @@ func resultOf(j wire.JobView) (result, error) {
 	return r, nil
 }
 
-// printJobOutcome prints what a job has produced: its dataset, its test result, and a summary of the training run.
+// printJobOutcome prints what a job has produced: its workers, its dataset, its test result, and a summary of the training run.
 func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wire.JobView) error {
+	if err := p.printTraining(j.Training); err != nil {
+		return err
+	}
 	if err := p.printDataset(j); err != nil {
 		return err
 	}

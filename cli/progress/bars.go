@@ -27,7 +27,7 @@ type Bars struct {
 	stages   map[string]*stageBar
 	wait     waitNotice
 	drawn    bool  // whether the graph has been printed
-	lines    Plain // prints the counts of a large graph and the notes on the training length
+	lines    Plain // prints the counts of a large graph and the notes on the workers and the training length
 }
 
 // NewBars returns a display for the terminal w. It redraws from its own goroutines until End is called.
@@ -58,6 +58,7 @@ func (b *Bars) Show(j wire.JobView) {
 	if isLarge(j) {
 		b.lines.w = b.progress
 		b.lines.count(j)
+		b.lines.noteWorkers(j)
 		return
 	}
 	if !b.drawn && len(j.Stages) > 1 {
@@ -75,6 +76,7 @@ func (b *Bars) Show(j wire.JobView) {
 		bar.show(j, s)
 	}
 	b.lines.w = b.progress
+	b.lines.noteWorkers(j)
 	b.lines.noteLength(j)
 }
 

@@ -19,6 +19,7 @@ type Plain struct {
 	stages      map[string]string    // the last text printed for each stage, by name
 	lastPrinted map[string]time.Time // when each stage's trial or fold progress was last printed
 	wait        waitNotice
+	workers     workerNotices
 	epoch       int    // the last epoch printed
 	length      string // the last wire.JobView.LengthNote printed
 	drawn       bool   // whether the graph has been printed
@@ -45,6 +46,7 @@ func (p *Plain) Show(j wire.JobView) {
 	}
 	if isLarge(j) {
 		p.count(j)
+		p.noteWorkers(j)
 		return
 	}
 	if !p.drawn && len(j.Stages) > 1 {
@@ -54,6 +56,7 @@ func (p *Plain) Show(j wire.JobView) {
 	for _, s := range j.Stages {
 		p.stage(s)
 	}
+	p.noteWorkers(j)
 	p.noteLength(j)
 	p.epochs(j)
 	p.deployment(j)
@@ -86,6 +89,13 @@ func (p *Plain) count(j wire.JobView) {
 	p.counts = text
 	p.said = now
 	p.Report(text)
+}
+
+// noteWorkers prints the changes of the workers that train the job's model.
+func (p *Plain) noteWorkers(j wire.JobView) {
+	for _, line := range p.workers.due(j) {
+		p.Report(line)
+	}
 }
 
 // noteLength prints the job's note about its number of epochs, whenever the note changes.

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/wire"
+)
+
+// printTraining prints how a training run was distributed: its workers, and what it cost to recover from lost workers.
+func (p *program) printTraining(t *wire.TrainingView) error {
+	if t == nil {
+		return nil
+	}
+	p.printf("\n")
+	if len(t.Workers) == 0 {
+		p.printLatestRound(t)
+	} else if err := p.printTable("WORKER | STEPS | WORK | STATUS", trainingWorkerRows(t.Workers)); err != nil {
+		return err
+	}
+	if t.WorkersOmitted > 0 {
+		p.printf("not shown: %s that left earlier\n", plural(t.WorkersOmitted, "worker"))
+	}
+	if t.Recoveries > 0 {
+		p.printf("%s\n", describeRecoveries(t))
+	}
+	if t.WaitWorkers > 0 {
+		p.printf("on %d workers, %.0f %% of a step went to the allreduce, waiting and the update\n", t.WaitWorkers, 100*t.WaitFraction)
+	}
+	if t.Limit > 0 {
+		p.printf("limited to %s: more would mostly wait for each other; see cohort docs distributed-training\n", plural(t.Limit, "worker"))
+	}
+	return nil
+}
+
+// printLatestRound prints what is known about a training run from before feature level 28, which has no list of workers.
+func (p *program) printLatestRound(t *wire.TrainingView) {
+	var nodes []string
+	for _, m := range t.Members {
+		nodes = append(nodes, m.Node)
+	}
+	p.printf("workers of round %s: %s\n", groupDigits(int64(t.Rounds)), valueOrDash(strings.Join(nodes, ", ")))
+	if t.Losses > 0 {
+		p.printf("%s lost\n", plural(t.Losses, "worker"))
+	}
+}
+
+func trainingWorkerRows(workers []wire.TrainingWorker) (rows [][]string) {
+	for _, w := range workers {
+		steps := "-"
+		work := "-"
+		if w.FirstStep > 0 {
+			steps = groupDigits(w.FirstStep) + " to " + groupDigits(w.LastStep)
+			work = fmt.Sprintf("%.0f %%", 100*w.Fraction)
+		}
+		status := cmp.Or(oneLine(w.Reason), string(w.Left), fmt.Sprintf("training, with %.0f %% of each step", float64(w.Share)/10))
+		rows = append(rows, []string{w.Node, steps, work, status})
+	}
+	return rows
+}
+
+// describeRecoveries says what the lost workers have cost a training run that has recovered at least once.
+func describeRecoveries(t *wire.TrainingView) string {
+	pause := fmt.Sprintf("a pause of %.2f s", float64(t.WorstMS)/1000)
+	if t.Recoveries > 1 {
+		pause = fmt.Sprintf("%d pauses of up to %.2f s", t.Recoveries, float64(t.WorstMS)/1000)
+	}
+	costs := []string{pause, plural(t.Twice, "repeated step")}
+	if t.Reloads > 0 {
+		costs = append(costs, plural(t.Reloads, "reloaded checkpoint"))
+	}
+	return "cost of recovery: " + strings.Join(costs, ", ")
+}
