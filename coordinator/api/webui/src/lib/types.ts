@@ -27,7 +27,6 @@ export type LiveReport = Filled<Schemas['LiveReport'], 'days'>
 export type LiveStats = Schemas['LiveStats']
 export type MachineUse = Schemas['MachineUse']
 export type Measures = Schemas['Measures']
-export type Member = Schemas['MemberView']
 export type Model = Schemas['Model']
 export type ModelChange = Schemas['ModelChange']
 export type ModelView = Filled<Schemas['ModelView'], 'list'>
@@ -45,6 +44,7 @@ export type Student = Filled<Schemas['StudentView'], 'history'>
 export type StudentGroup = Schemas['StudentGroup']
 export type Task = Schemas['Task']
 export type Training = Schemas['TrainingView']
+export type TrainingWorker = Schemas['TrainingWorker']
 export type Version = Schemas['ModelVersion']
 export type VersionView = Schemas['VersionView']
 

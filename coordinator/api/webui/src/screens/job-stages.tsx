@@ -1,8 +1,8 @@
-import { duration, percent, plural } from '../lib/format'
+import { duration, plural } from '../lib/format'
 import { useNow } from '../lib/live'
 import { link } from '../lib/route'
 import { describeUsage, isEstimate, type Span, timelineOf } from '../lib/timeline'
-import type { Job, Stage, Training } from '../lib/types'
+import type { Job, Stage } from '../lib/types'
 import { Detail, Name } from '../ui/clamp'
 import { look, State } from '../ui/state'
 import { Table } from '../ui/table'
@@ -109,31 +109,4 @@ function Details({ stage: s, job }: { stage: Stage; job: Job }) {
     reason && !job.reason.endsWith(reason) ? reason : describeUsage(s.usage), // the top of the screen has the job's reason
   ]
   return <span title={isEstimate(s.usage) ? estimate : undefined}>{facts.filter(Boolean).join(' · ')}</span>
-}
-
-// Members lists the workers of a training run.
-export function Members({ training: t }: { training: Training }) {
-  const members = t.members ?? []
-  return (
-    <section>
-      <h2>Training workers</h2>
-      {members.length > 0 && (
-        <Table
-          caption={`Workers in stage ${t.stage}`}
-          id={(m) => m.task}
-          rows={members}
-          columns={[
-            { head: 'Rank', cell: (m) => m.rank },
-            { head: 'Worker', main: true, cell: (m) => m.node },
-            { head: 'Fraction of answers', num: true, cell: (m) => percent(m.sequences_share / 1_000, 1) },
-          ]}
-        />
-      )}
-      <p class="dim">
-        {plural(t.rounds, 'round')} so far, {plural(t.losses, 'worker')} lost
-        {t.limit !== undefined && `; limited to ${plural(t.limit, 'worker')}, because more would mostly wait`}
-        {t.recoveries > 0 && `; the last recovery took ${duration(t.last_recovery_ms)}`}
-      </p>
-    </section>
-  )
 }

@@ -15,9 +15,10 @@ import { JobFeatures } from './job-features'
 import { JobFile } from './job-file'
 import { Logs } from './job-logs'
 import { Groups, Result, TestedSkills } from './job-result'
-import { Members, Stages } from './job-stages'
+import { Stages } from './job-stages'
 import { Trials } from './job-trials'
 import { Warnings } from './job-warnings'
+import { TrainingWorkers } from './job-workers'
 import { EditMarks, Star } from './marks'
 import { MasteryTarget } from './mastery-target'
 import { StudentGroupTables } from './student-groups'
@@ -129,14 +130,13 @@ function Overview({ job }: { job: Job }) {
   const report = useOnce<JobReport>(path('jobs', job.id, 'report'), ended)
   // The results of a run that skipped its training belong to an earlier job.
   const hasTrained = hasTraining(job) && !job.result.skipped
-  const isTraining = job.training && !job.ended_ms
   return (
     <>
       {!job.result.skipped && <Result job={job} />}
       {job.kind === 'features' && <JobFeatures result={job.result} />}
       {hasTrained && <TrainingCurves job={job} />}
       <Stages job={job} />
-      {job.training && (isTraining || job.training.losses > 0) && <Members training={job.training} />}
+      {job.training && <TrainingWorkers job={job} training={job.training} />}
       <JobData job={job} checks={report.value?.checks} />
       {report.error && report.error.code !== 'not_found' && <p class="fault">{report.error.message}</p>}
       {!job.result.skipped && (
