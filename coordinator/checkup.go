@@ -22,6 +22,7 @@ func (n *Node) checkUp() wire.Checkup {
 		Node: n.cfg.ID, Time: n.cfg.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
 		Founds: n.cfg.Bootstraps != nil && n.cfg.Bootstraps() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
 		LastShed: n.admission.LastShed(), Mask: new(n.maskFingerprint()), ReportsOutage: n.reportsOutage.Load(),
+		KnownMasks: n.gateway.TrainingData.Fingerprints(),
 	}
 	hash := n.consensus.StateHash()
 	c.StateIndex = hash.Index

@@ -114,7 +114,7 @@ type Config struct {
 	Login      *oidc.Verifier      // verifies users' OIDC logins; if nil, only tokens are accepted
 	Origins    []string            // CORS origins that may call the application routes; see routes.CheckOrigin
 	AdminToken string              // grants the admin role, and may override failed gates even without TLS; may be empty
-	MaskKey    []byte              // masks student IDs in datasets; if empty, students are not looked up in the models' training data
+	MaskKey    []byte              // masks student IDs in datasets; the public key is always known too (mask.KnownKeys)
 	Rules      []jobfile.AlertRule // conditions that open incidents
 	Receivers  []notify.Named      // receive notifications of incidents
 	Backups    backup.Schedule

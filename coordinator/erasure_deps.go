@@ -107,9 +107,6 @@ func (d erasureDisk) CleanIndex(ctx context.Context, v *state.View) error {
 }
 
 func (d erasureDisk) dropHistoryIndexes(ctx context.Context, _ *state.View, _ uint64) error {
-	if d.node.gateway.TrainingData == nil {
-		return nil
-	}
 	return d.node.gateway.TrainingData.DropUnusedIndexes(ctx)
 }
 

@@ -28,22 +28,20 @@ func (n *Node) openGateway() error {
 		},
 		CaughtUp: n.consensus.CaughtUp,
 	}
-	if len(n.cfg.MaskKey) > 0 {
-		config.TrainingData = history.New(history.Config{
-			MaskKey: n.cfg.MaskKey, Blobs: n.core.Blobs, Memory: memory, Logger: n.core.Log,
-			Version: func(model string, version int) (*wire.ModelVersion, bool) {
-				return n.core.State.Read().Version(nil, model, version)
-			},
-			Extraction: func(v *wire.ModelVersion, recorded string) string {
-				return n.core.State.Read().ExtractionOf(v, recorded)
-			},
-			Dir: n.subdir("history"), Fed: n.fedDatasets, Deployed: n.deployedVersions,
-			IsWithdrawn: func(hash string) bool {
-				v := n.core.State.Read()
-				return v.IsErased(hash) || v.IsWrittenOff(hash)
-			},
-		})
-	}
+	config.TrainingData = history.New(history.Config{
+		MaskKey: n.cfg.MaskKey, Blobs: n.core.Blobs, Memory: memory, Logger: n.core.Log,
+		Version: func(model string, version int) (*wire.ModelVersion, bool) {
+			return n.core.State.Read().Version(nil, model, version)
+		},
+		Extraction: func(v *wire.ModelVersion, recorded string) string {
+			return n.core.State.Read().ExtractionOf(v, recorded)
+		},
+		Dir: n.subdir("history"), Fed: n.fedDatasets, Deployed: n.deployedVersions,
+		IsWithdrawn: func(hash string) bool {
+			v := n.core.State.Read()
+			return v.IsErased(hash) || v.IsWrittenOff(hash)
+		},
+	})
 	n.gateway = gateway.New(config)
 	return nil
 }
@@ -57,7 +55,7 @@ func (n *Node) fedDatasets(v *wire.ModelVersion) []wire.FedDataset {
 	return feed.DatasetsOf(v)
 }
 
-// maskFingerprint returns the fingerprint of the key with which the gateway finds students in datasets, or "".
+// maskFingerprint returns the fingerprint of the configured mask key, or "".
 func (n *Node) maskFingerprint() string {
 	if len(n.cfg.MaskKey) == 0 {
 		return ""

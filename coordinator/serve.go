@@ -114,12 +114,12 @@ func (n *Node) serveAPI() {
 		State: n.core.State, Raft: n.consensus.Stats, Progress: progress.Of, Leads: n.leader.Leads, Live: n.live().Live,
 	}))...)
 	api := routes.New(routes.Deps{
-		ID:              n.cfg.ID,
-		Version:         n.cfg.Version,
-		MaskFingerprint: n.maskFingerprint(),
-		Logger:          n.core.Log,
-		Now:             n.cfg.Now,
-		Routes:          n.serviceRoutes(),
+		ID:         n.cfg.ID,
+		Version:    n.cfg.Version,
+		KnownMasks: n.gateway.TrainingData.Fingerprints(),
+		Logger:     n.core.Log,
+		Now:        n.cfg.Now,
+		Routes:     n.serviceRoutes(),
 
 		State:     n.core.State,
 		Consensus: leaderAPI{n.consensus, n.leader.Leadership},

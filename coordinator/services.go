@@ -34,7 +34,8 @@ func (n *Node) openServices() {
 	})
 	tracked := mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()})
 	questions := monitor.New(monitor.Config{
-		Core: core, MaskKey: n.cfg.MaskKey, HistoryMisses: n.gateway.TrainingData.Misses, Memory: cachesize.Memory(n.cfg.MemoryBytes),
+		Core: core, Memory: cachesize.Memory(n.cfg.MemoryBytes),
+		HistoryMask: n.gateway.TrainingData.FingerprintOf, HistoryMisses: n.gateway.TrainingData.Misses,
 		ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		TimelineOf: n.gateway.TimelineOf, Seal: n.gateway.Attempts.Seal, PredictedForNewcomer: n.gateway.PredictedForNewcomer,
 	})
@@ -96,9 +97,7 @@ func (n *Node) openOptionalServices() {
 	if n.streams != nil {
 		n.services = append(n.services, n.streams.Declare().Named("streams"))
 	}
-	if past := n.gateway.TrainingData; past != nil {
-		n.services = append(n.services, service.Service{Name: "history", Lead: []func(context.Context){past.MaintainIndexes}})
-	}
+	n.services = append(n.services, service.Service{Name: "history", Lead: []func(context.Context){n.gateway.TrainingData.MaintainIndexes}})
 	if n.replica != nil {
 		n.services = append(n.services, service.Service{Name: "blobs", Run: []func(context.Context){n.copyBlobs}})
 	}

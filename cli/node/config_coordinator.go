@@ -51,7 +51,7 @@ type CoordinatorFile struct {
 	// the same on every coordinator.
 	AdminToken string `yaml:"admin_token"`
 	// Mask names the same masking key as the job files. The coordinator uses the key to find a student's earlier answers in
-	// a model's dataset. The coordinator keeps the key only in memory.
+	// a model's dataset. The coordinator keeps the key only in memory, and always knows the public key too.
 	Mask jobfile.MaskSpec `yaml:"mask"`
 	// RaftMultiplier scales the Raft heartbeat and election timeouts by a factor from 1 to 10. With a factor of 2, a leader
 	// that is silent for half a second is replaced. Raise the factor on overloaded machines. Default: `2`.

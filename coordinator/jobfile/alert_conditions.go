@@ -148,8 +148,8 @@ const (
 	//
 	// Create a new token with `cohort token create`, give it to the application, and run `cohort token revoke ID`.
 	WhenTokenExpiring = "token-expiring"
-	// WhenMaskKey fires when a coordinator has no mask key, or another key than a deployed model's current dataset. Students'
-	// exported answers are then missing or outdated. It does not fire if neither the job nor the coordinator sets a key.
+	// WhenMaskKey fires when a coordinator lacks the mask key of a deployed model's current dataset. Students' exported
+	// answers are then missing or outdated. Coordinators always know the public key, which masks jobs without `mask.key`.
 	//
 	// Use the same `mask.key` in all job files and coordinator configurations. Run each changed job, and restart each changed
 	// coordinator. See `cohort docs operations`.

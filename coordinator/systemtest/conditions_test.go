@@ -266,18 +266,24 @@ var conditions = map[string]func(s *troubled) (end func()){
 	},
 	jobfile.WhenMaskKey: func(s *troubled) func() {
 		const deployed = "register: {model: latin, promote: true}\ngates: {auc: 0.1, accuracy: 0.1, improvement: 0}\ndeploy: {replicas: 1}"
-		s.submit(s.pipeline(simulate.Config{Students: 60, Skills: 4, Answers: 10, Seed: 5}, deployed))
+		const secret = "the mask key of the job"
+		path := filepath.Join(s.t.TempDir(), "key")
+		s.must(os.WriteFile(path, []byte(secret), 0o600))
 		configure := s.configure
-		restartWith := func(key string) {
+		restartWith := func(id, key string) {
 			s.configure = func(c *coordinator.Config) {
 				configure(c)
 				c.MaskKey = []byte(key)
 			}
-			s.stopCoordinator("c3", false)
-			s.startCoordinator("c3")
+			s.stopCoordinator(id, false)
+			s.startCoordinator(id)
+			s.leader()
 		}
-		restartWith("another key than that of the job")
-		return func() { restartWith("") }
+		restartWith("c1", secret)
+		restartWith("c2", secret)
+		restartWith("c3", "another key than that of the job")
+		s.submit(s.pipeline(simulate.Config{Students: 60, Skills: 4, Answers: 10, Seed: 5}, deployed+"\nmask: {key: 'file:"+path+"'}"))
+		return func() { restartWith("c3", secret) }
 	},
 	jobfile.WhenHistoriesStale: func(s *troubled) func() {
 		const deployed = "register: {model: latin, promote: true}\ngates: {auc: 0.1, accuracy: 0.1, improvement: 0}\ndeploy: {replicas: 1}"

@@ -78,6 +78,42 @@ func TestMaskKey_ChangesWithoutLosingProgress(t *testing.T) {
 	})
 }
 
+func TestMaskKey_PublicKeyIsAlwaysKnown(t *testing.T) {
+	for name, key := range map[string]string{"no key": "", "secret key": "the mask key of the coordinators"} {
+		t.Run(name, func(t *testing.T) {
+			testFedCourse(t, func(t *testing.T, c fedCourse) {
+				c.configure = func(config *coordinator.Config) {
+					c.setUpCoordinator(config)
+					config.MaskKey = []byte(key)
+				}
+				c.shutDownFor(time.Second)
+				c.run(fedPipeline("p", alwaysPromoted, c.upload(20)))
+				view := c.expect(1, 20, "")
+				if view.Warning != "" {
+					t.Errorf("got the warning %q, want none", view.Warning)
+				}
+				c.expectProblems(jobfile.WhenMaskKey, 0)
+
+				_, err := c.api.ForgetStudents(t.Context(), wire.ForgetStudentsRequest{Students: []wire.StudentToForget{{Student: watchedStudent}}})
+				c.must(err)
+				view, err = c.readStudent(c.api, "latin", watchedStudent)
+				c.must(err)
+				if view.Answers != 0 {
+					t.Errorf("the erased student has %d answers, want 0", view.Answers)
+				}
+				c.done(nil, nil)
+				dataset, ok := c.view().Dataset(nil, c.histories().Dataset)
+				if !ok {
+					t.Fatal("got no current dataset after the erasure, want its successor")
+				}
+				if dataset.Students != firstClassSize-1 {
+					t.Errorf("the current dataset has %d students, want %d", dataset.Students, firstClassSize-1)
+				}
+			})
+		})
+	}
+}
+
 func TestEvents_NotifyOnceWithoutIncident(t *testing.T) {
 	testFedCourse(t, func(t *testing.T, c fedCourse) {
 		box := &recordingReceiver{}

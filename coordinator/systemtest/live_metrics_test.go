@@ -58,13 +58,13 @@ func TestLiveMetrics_CountTheAnswersOfAVersionThatLostItsTraffic(t *testing.T) {
 		w.sendAnswers(api, "u1", 5, true)
 		w.runTutor(api, tutorLog(false), "mastered: {right: 0.7}\ngates: {auc: 0, accuracy: 0}")
 		w.awaitTutor(api, 2)
-		w.awaitLiveAnswers(api, 1, 4) // a student's first answer is not predicted
+		w.awaitLiveAnswers(api, 1, 5) // u1 has exported answers, so even the first attempt is predicted
 
 		w.sendAnswers(api, "ann", 8, true)
 		if _, err := api.RollBackDeployment(t.Context(), "tutor", wire.TrafficRequest{Reason: "complaints"}); err != nil {
 			t.Fatal(err)
 		}
 		w.sendAnswers(api, "bob", 3, true) // version 1 serves these
-		w.awaitLiveAnswers(api, 2, 7)
+		w.awaitLiveAnswers(api, 2, 7)      // a new student's first answer is not predicted
 	})
 }

@@ -41,6 +41,9 @@ type Checkup struct {
 	UnreadableAuditFiles []string `json:"unreadable_audit_files,omitempty"`
 	// Mask is the fingerprint of the coordinator's mask key, or empty if it has none. Older releases omit it.
 	Mask *string `json:"mask,omitempty"`
+	// KnownMasks has the fingerprints of all mask keys with which the coordinator reads histories, including the public key.
+	// Older releases omit it, and read histories only with the key in Mask.
+	KnownMasks []string `json:"known_masks,omitempty"`
 	// StateHash is the hash of the replicated state after the log entry StateIndex. All coordinators hash the same entry, once an hour.
 	StateHash  string `json:"state_hash,omitempty"`
 	StateIndex uint64 `json:"state_index,omitempty"`

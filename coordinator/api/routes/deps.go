@@ -29,8 +29,8 @@ type Deps struct {
 	Now         func() time.Time // this machine's clock; nil selects time.Now
 	Routes      []route.Route    // routes that the services declare
 
-	// MaskFingerprint identifies the key with which this coordinator reads histories. It is empty without a key.
-	MaskFingerprint string
+	// KnownMasks has the fingerprints of the mask keys with which this coordinator reads histories.
+	KnownMasks []string
 
 	// The cluster.
 	State     *state.Store

@@ -71,7 +71,7 @@ func (a *api) getVersion(r *http.Request, v *state.View, on *state.Watch) (wire.
 	if err != nil {
 		return view, err
 	}
-	view.Histories = v.HistoryStatus(on, &view.ModelVersion, a.MaskFingerprint)
+	view.Histories = v.HistoryStatus(on, &view.ModelVersion, a.KnownMasks)
 	return view, nil
 }
 

@@ -19,6 +19,7 @@ import (
 type fedRun struct {
 	id                   string // PIPELINE-NUMBER
 	keys                 string // further keys of the job file
+	mask                 string // fingerprint of the dataset's mask key; if it is empty, the dataset has no record
 	experiment, backfill bool
 	regularData          bool // the experiment overrides nothing under source, data or mask
 	declines             bool // the worker finds that another pipeline's answers do not fit
@@ -55,6 +56,9 @@ func (l *log) completeFedStage(r fedRun, stage string) wire.Assignment {
 	result := wire.TaskResult{Task: r.id + "/" + stage + "/0"}
 	result.Token = l.place(false, on(result.Task, "a"))
 	result.Outputs = map[string]string{"extraction": r.id, "dataset": r.id, "profile": r.id}
+	if r.mask != "" && stage == "extract" {
+		result.Dataset = &wire.Dataset{ID: r.id, Name: r.id, Mask: r.mask}
+	}
 	a := l.s.Read().Assignments(nil, "a", "s-a")[0]
 	result.Inherited = a.Stored != nil && a.Stored.Pipeline != "" && !a.Stored.Discard && !r.declines
 	if a.LossCheck != nil {

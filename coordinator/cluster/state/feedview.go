@@ -6,28 +6,29 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/mask"
 )
 
-var publicMask = mask.New([]byte(mask.DefaultKey)).Fingerprint() //nolint:gochecknoglobals // only read
-
-// LacksMaskKey reports whether a model's current dataset has another mask key than the key with the given fingerprint. If
-// neither the job nor the coordinator sets a key, nobody has asked for exported histories, so no key is lacking.
-func (v *View) LacksMaskKey(model, key string) bool {
+// LacksMaskKey reports whether a coordinator lacks the mask key of a model's current dataset. known has the fingerprints
+// of the coordinator's keys.
+func (v *View) LacksMaskKey(model string, known []string) bool {
 	f, ok := v.Feed(nil, model)
-	return ok && len(f.Datasets) > 0 && f.Datasets[0].Mask != "" && f.Datasets[0].Mask != cmp.Or(key, publicMask)
+	return ok && len(f.Datasets) > 0 && !isReadableWith(f.Datasets[0], known)
 }
 
-// HistoryStatus describes the histories that a version reads on a coordinator, or returns nil if the model has no feed. key
-// is the fingerprint of the coordinator's mask key, or "" if it has none.
-func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, key string) *wire.HistoryStatus {
+// isReadableWith reports whether the mask keys with the known fingerprints suffice to read a dataset. A dataset whose key is
+// not recorded counts as readable.
+func isReadableWith(d wire.FedDataset, known []string) bool {
+	return d.HasOnlyAttempts() || d.Mask == "" || slices.Contains(known, d.Mask)
+}
+
+// HistoryStatus describes the histories that a version reads on a coordinator, or returns nil if the model has no feed. known
+// has the fingerprints of the coordinator's mask keys.
+func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, known []string) *wire.HistoryStatus {
 	f, ok := v.Feed(w, version.Model)
 	if !ok || !version.HasWeights() {
 		return nil
 	}
-	isReadable := func(d wire.FedDataset) bool {
-		return d.HasOnlyAttempts() || (key != "" && cmp.Or(d.Mask, key) == key)
-	}
+	isReadable := func(d wire.FedDataset) bool { return isReadableWith(d, known) }
 	choices := f.DatasetsOf(version)
 	if own, ok := v.ownDatasetOf(version); ok {
 		choices = append(choices, own)

@@ -249,7 +249,7 @@ func joinFirst(texts []string) string {
 type View interface {
 	Level() int
 	Tokens(w *state.Watch) []*wire.Token
-	LacksMaskKey(model, key string) bool
+	LacksMaskKey(model string, known []string) bool
 	WaitingData(model string) state.WaitingData
 	Jobs(w *state.Watch, limit int) []*wire.Job
 	Job(w *state.Watch, id string) (*wire.Job, bool)

@@ -50,19 +50,13 @@ func selectRequested(all []*wire.ForgottenStudent, matches []match, restored []w
 }
 
 // maskKeys returns the keys for masking student IDs that this coordinator knows.
-func (s *Service) maskKeys() [][]byte {
-	keys := [][]byte{[]byte(mask.DefaultKey)}
-	if len(s.MaskKey) > 0 {
-		keys = append(keys, s.MaskKey)
-	}
-	return keys
-}
+func (s *Service) maskKeys() [][]byte { return mask.KnownKeys(s.MaskKey) }
 
 // datasetsWithUnknownKey returns one dataset for each mask key that this coordinator lacks.
 func (s *Service) datasetsWithUnknownKey(v *state.View) (datasets []*wire.Dataset) {
 	seen := map[string]bool{}
-	for _, key := range s.maskKeys() {
-		seen[mask.New(key).Fingerprint()] = true
+	for _, fingerprint := range mask.KnownFingerprints(s.MaskKey) {
+		seen[fingerprint] = true
 	}
 	for _, d := range v.Datasets(nil) {
 		if !seen[d.Mask] {

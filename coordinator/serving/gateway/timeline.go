@@ -30,7 +30,7 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 	}
 	t := &timeline{Recorded: recorded, model: model, version: version}
 	v := g.State.Read()
-	if v.LacksMaskKey(model, g.TrainingData.Fingerprint()) {
+	if v.LacksMaskKey(model, g.TrainingData.Fingerprints()) {
 		t.warning = "the coordinator lacks the mask key of the model's dataset, so exported answers are missing or outdated"
 	}
 	if g.TrainingData != nil && !hidesTrainingData(v, recorded) {

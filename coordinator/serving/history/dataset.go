@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"cohort/coordinator/wire"
@@ -17,6 +18,7 @@ type dataset struct {
 	key        datasetKey
 	id         string
 	multiSkill string         // how answers with several skills are read
+	maskKey    []byte         // the key that masks its student IDs
 	asWritten  bool           // value for mask.Masker.AsWritten
 	unseen     bool           // value for mask.Masker.Unseen
 	zone       *time.Location // the zone in which dates without a time of day were read
@@ -65,7 +67,7 @@ func (s *Store) choicesOf(v *wire.ModelVersion) (keys []datasetKey) {
 	return append(keys, datasetKey{manifest: v.Manifest})
 }
 
-// datasetOf returns the first of a version's choices that exists and has the store's mask key, or a dataset without parts.
+// datasetOf returns the first of a version's choices that exists and has a known mask key, or a dataset without parts.
 // hasSkipped reports whether a better choice was missing.
 func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (d *dataset, hasSkipped bool, err error) {
 	for _, key := range s.choicesOf(v) {
@@ -97,7 +99,7 @@ func (s *Store) cachedDataset(ctx context.Context, v *wire.ModelVersion, key dat
 }
 
 // openDataset reads the manifests that describe a dataset. The result has no parts if there is no dataset, or if the
-// dataset is masked with another key.
+// dataset is masked with an unknown key.
 func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion, key datasetKey) (*dataset, error) {
 	m, err := s.readManifest(ctx, v, key)
 	if err != nil {
@@ -115,11 +117,13 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion, key datas
 	if err != nil {
 		return nil, err
 	}
-	if parts.Mask != s.fingerprint {
+	known := slices.Index(s.fingerprints, parts.Mask)
+	if known < 0 {
 		s.Logger.Warn("student histories lack the answers of a dataset, because it is masked with a key other than mask.key",
-			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "fingerprint", s.fingerprint)
+			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "known_keys", s.fingerprints)
 		return d, nil
 	}
+	d.maskKey = s.keys[known]
 
 	if lake.ValidHash(m.Extraction) {
 		extraction, err := lake.ReadExtraction(ctx, s.Blobs, m.Extraction)
@@ -167,9 +171,9 @@ func (s *Store) missingDataset(v *wire.ModelVersion, err error) *dataset {
 	return &dataset{recheckAt: time.Now().Add(retryMissing)}
 }
 
-// mask returns the masked ID that dataset d uses for a student.
-func (s *Store) mask(d *dataset, student string) string {
-	m := mask.New(s.MaskKey) // not reused, because a Masker caches every student
+// mask returns the masked ID that the dataset uses for a student.
+func (d *dataset) mask(student string) string {
+	m := mask.New(d.maskKey) // not reused, because a Masker caches every student
 	m.AsWritten = d.asWritten
 	m.Unseen = d.unseen
 	return m.Mask(student)

@@ -53,7 +53,7 @@ func (q *queue) take(part partKey) map[string]studentKey {
 // read reads a student's answers from the index of the student's part. If the part has no index, read
 // scans the part. One scan reads and caches the answers of all students who are waiting for that part.
 func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
-	masked := s.mask(d, student.student)
+	masked := d.mask(student.student)
 	number := dataplane.StudentShard(masked, dataplane.Parts)
 	if events, ok := s.findInIndex(d, number, masked); ok {
 		return newPast(events, d.multiSkill, d.zone), nil

@@ -20,7 +20,7 @@ import (
 
 // Config holds the settings and dependencies of a Store.
 type Config struct {
-	MaskKey []byte // key with which extractions mask student IDs
+	MaskKey []byte // the coordinator's configured key, if any; the Store also knows the public key
 	// Version returns a version of a model, if there is one.
 	Version func(model string, version int) (*wire.ModelVersion, bool)
 	// Fed returns the datasets of a model's feed that fit a version, newest first. It may be nil.
@@ -49,13 +49,14 @@ const maxDatasets = 1024
 // Store looks up students in datasets, and caches the most recently used students. It is safe for concurrent use.
 type Store struct {
 	Config
-	fingerprint string // fingerprint of the mask key
-	datasets    *lru.Cache[datasetKey, *dataset]
-	students    *lru.Cache[studentKey, *Past]
-	joins       *lru.Cache[joinKey, cachedJoin]
-	queue       queue
-	indexes     indexSet
-	misses      atomic.Uint64 // the count that Misses returns
+	keys         [][]byte // the known mask keys
+	fingerprints []string // of keys, in the same order
+	datasets     *lru.Cache[datasetKey, *dataset]
+	students     *lru.Cache[studentKey, *Past]
+	joins        *lru.Cache[joinKey, cachedJoin]
+	queue        queue
+	indexes      indexSet
+	misses       atomic.Uint64 // the count that Misses returns
 }
 
 // studentKey identifies a student in a dataset. It uses the unmasked ID, so that a cache hit does not need to compute
@@ -68,18 +69,19 @@ type studentKey struct {
 // New returns an empty Store.
 func New(c Config) *Store {
 	return &Store{
-		Config:      c,
-		fingerprint: mask.New(c.MaskKey).Fingerprint(),
-		datasets:    lru.New(maxDatasets, func(datasetKey, *dataset) int64 { return 1 }),
-		students:    lru.New(c.Memory.Exports(), func(_ studentKey, p *Past) int64 { return p.bytes }),
-		joins:       lru.New(c.Memory.Joins(), func(_ joinKey, j cachedJoin) int64 { return j.bytes }),
-		queue:       newQueue(),
-		indexes:     indexSet{semaphore: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
+		Config:       c,
+		keys:         mask.KnownKeys(c.MaskKey),
+		fingerprints: mask.KnownFingerprints(c.MaskKey),
+		datasets:     lru.New(maxDatasets, func(datasetKey, *dataset) int64 { return 1 }),
+		students:     lru.New(c.Memory.Exports(), func(_ studentKey, p *Past) int64 { return p.bytes }),
+		joins:        lru.New(c.Memory.Joins(), func(_ joinKey, j cachedJoin) int64 { return j.bytes }),
+		queue:        newQueue(),
+		indexes:      indexSet{semaphore: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
 	}
 }
 
 // Join returns a student's history with the answers in the dataset that a model version reads. It has only attempts if the
-// student is not in the data, if the data is missing, or if the data is masked with another key.
+// student is not in the data, if the data is missing, or if the data is masked with an unknown key.
 //
 // The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
 func (s *Store) Join(ctx context.Context, model string, version int, log *attempts.Recorded) (*Joined, error) {
@@ -122,10 +124,25 @@ func (s *Store) Misses() uint64 {
 	return s.misses.Load()
 }
 
-// Fingerprint returns the fingerprint of the mask key. It is empty for a nil Store.
-func (s *Store) Fingerprint() string {
+// Fingerprints returns the fingerprints of the known mask keys. A nil Store knows no key. The result must not be modified.
+func (s *Store) Fingerprints() []string {
 	if s == nil {
-		return ""
+		return nil
 	}
-	return s.fingerprint
+	return s.fingerprints
+}
+
+// FingerprintOf returns the fingerprint of the mask key with which a model version reads its histories. If the version reads
+// no dataset, the result is the fingerprint of Config.MaskKey, even if that key is empty.
+func (s *Store) FingerprintOf(ctx context.Context, model string, version int) (string, error) {
+	if v, ok := s.Version(model, version); ok {
+		d, _, err := s.datasetOf(ctx, v)
+		if err != nil {
+			return "", err
+		}
+		if d.parts != nil {
+			return d.parts.Mask, nil
+		}
+	}
+	return mask.New(s.MaskKey).Fingerprint(), nil
 }

@@ -35,7 +35,8 @@ import (
 // Config holds the dependencies of a Service.
 type Config struct {
 	service.Core
-	MaskKey []byte // key for finding students in the training data
+	// HistoryMask returns the fingerprint of the mask key with which a version finds students' earlier histories. It may be nil.
+	HistoryMask func(ctx context.Context, model string, version int) (string, error)
 	// HistoryMisses returns how many predictions lacked a student's earlier history because the training data was gone.
 	// It may be nil.
 	HistoryMisses func() uint64
@@ -274,6 +275,10 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model st
 // addAndStore adds sealed segments to the learner, stores the result, and queues its commit. If a segment fails, it still
 // stores the earlier segments, and then returns the error.
 func (s *Service) addAndStore(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) error {
+	inputs, err := s.inputsDigest(ctx, v, l.stored, scope)
+	if err != nil {
+		return err
+	}
 	missesBefore := s.historyMisses()
 	addErr := s.addSegments(ctx, v, l, scope)
 	if l.position == 0 { // no segment was added
@@ -286,7 +291,7 @@ func (s *Service) addAndStore(ctx context.Context, v *state.View, l *learner, sc
 	}
 	// An erasure can recompute a student's part of the sums only if no prediction lacked the training data.
 	if command.Blob != "" && v.Level() >= featurelevel.Scale && s.historyMisses() == missesBefore {
-		command.Inputs = s.inputsDigest(v, scope)
+		command.Inputs = inputs
 	}
 	l.round.updates = append(l.round.updates, command)
 	s.stacks.put(command, l.sums)

@@ -11,7 +11,6 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/mask"
 	"cohort/dkt/checkpoint"
 )
 
@@ -62,7 +61,7 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, stored *wire.
 	if err != nil {
 		return "", err
 	}
-	if err := s.checkRecomputable(v, stored, scope, counted); err != nil {
+	if err := s.checkRecomputable(ctx, v, stored, scope, counted); err != nil {
 		return "", err
 	}
 
@@ -95,13 +94,19 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, stored *wire.
 
 // checkRecomputable returns an error if the version may no longer reproduce the predictions that went into its sums for
 // these attempts.
-func (s *Service) checkRecomputable(v *state.View, stored *wire.QuestionSums, scope *attempts.Scope, counted []wire.Attempt) error {
+func (s *Service) checkRecomputable(
+	ctx context.Context, v *state.View, stored *wire.QuestionSums, scope *attempts.Scope, counted []wire.Attempt,
+) error {
 	version, ok := v.Version(nil, stored.Model, stored.Version)
 	hasReplicas := func(d *wire.Deployment) bool { return d.Model == stored.Model && d.Jobs[stored.Version] != "" }
-	switch {
-	case !ok || !slices.ContainsFunc(v.Deployments(nil), hasReplicas):
+	if !ok || !slices.ContainsFunc(v.Deployments(nil), hasReplicas) {
 		return errNoReplica
-	case stored.Inputs != s.inputsDigest(v, scope):
+	}
+	inputs, err := s.inputsDigest(ctx, v, stored, scope)
+	switch {
+	case err != nil:
+		return err
+	case stored.Inputs != inputs:
 		return errInputsChanged
 	case version.Remaining != nil && isErasedFrom(v, version.Remaining, counted), mayLackStudents(v, version, counted):
 		return errHistoryErased
@@ -184,11 +189,26 @@ func (s *Service) historyMisses() uint64 {
 	return s.HistoryMisses()
 }
 
-// inputsDigest returns a hash of the mask key and the scope, because a change in either can change the predictions. The
-// mask key decides whether a student's earlier history is found. The scope changes if the version's manifest is written
-// off as lost. The hash also covers inherited resolutions, which an upgrade or a new version can add without a reset of the sums.
-func (s *Service) inputsDigest(v *state.View, scope *attempts.Scope) string {
-	inputs := []string{mask.New(s.MaskKey).Fingerprint(), scope.Key()}
+func (s *Service) historyMask(ctx context.Context, model string, version int) (string, error) {
+	if s.HistoryMask == nil {
+		return "", nil
+	}
+	return s.HistoryMask(ctx, model, version)
+}
+
+// inputsDigest returns a hash of the mask key and the scope of the version that has the given sums, because a change in
+// either can change the predictions.
+//
+// The mask key is the key with which the version reads its dataset, and decides whether a student's earlier history is found.
+// The configured key is not enough, because older releases read no dataset with the public key unless that key is configured.
+// The scope changes if the version's manifest is written off as lost. The hash also covers inherited resolutions, which an
+// upgrade or a new version can add without a reset of the sums.
+func (s *Service) inputsDigest(ctx context.Context, v *state.View, sums *wire.QuestionSums, scope *attempts.Scope) (string, error) {
+	fingerprint, err := s.historyMask(ctx, sums.Model, sums.Version)
+	if err != nil {
+		return "", err
+	}
+	inputs := []string{fingerprint, scope.Key()}
 	reader := scope.Reader()
 	for _, r := range v.Resolutions(nil, reader) {
 		if !reader.Owns(&r) {
@@ -196,5 +216,5 @@ func (s *Service) inputsDigest(v *state.View, scope *attempts.Scope) string {
 		}
 	}
 	sum := sha256.Sum256([]byte(strings.Join(inputs, " ")))
-	return hex.EncodeToString(sum[:8])
+	return hex.EncodeToString(sum[:8]), nil
 }

@@ -222,6 +222,16 @@ func (c *erasing) loseLeader(committed bool) {
 	}
 }
 
+// readHistoriesWith makes version 1 of the model read its histories with the mask key that has the given fingerprint.
+func (c *erasing) readHistoriesWith(fingerprint string) {
+	c.HistoryMask = func(_ context.Context, model string, version int) (string, error) {
+		if model != "m" || version != 1 {
+			return "", nil
+		}
+		return fingerprint, nil
+	}
+}
+
 func TestSubtract_FallsBackToReset(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(c *erasing){
@@ -231,13 +241,16 @@ func TestSubtract_FallsBackToReset(t *testing.T) {
 				return nil, errors.New("no response")
 			}
 		},
-		"mask key changed": func(c *erasing) { c.MaskKey = []byte("other") },
+		"mask key changed": func(c *erasing) { c.readHistoriesWith("other") },
 		"mask key changed and changed back": func(c *erasing) {
-			for _, key := range [][]byte{[]byte("other"), nil} {
-				c.MaskKey = key
+			for _, fingerprint := range []string{"other", ""} {
+				c.readHistoriesWith(fingerprint)
 				c.addSegment()
 				c.learnNow()
 			}
+		},
+		"mask key unknown": func(c *erasing) {
+			c.HistoryMask = func(context.Context, string, int) (string, error) { return "", errors.New("unreadable dataset") }
 		},
 		"training data missing now": func(c *erasing) { c.missHistory() },
 		"training data missing earlier": func(c *erasing) {
