@@ -68,7 +68,8 @@ func (p *program) dataImport(c *cli.Context) error {
 		return p.previewImport(c.Context, spec)
 	}
 	if spec.LacksMaskKey() {
-		p.inform("warning: --mask-key is not set: %s", jobfile.PublicMaskRisk)
+		const advice = "For real data, pass the same reference as the coordinators' mask.key, such as --mask-key env:MASK_KEY"
+		p.inform("warning: --mask-key is not set: %s. %s", jobfile.PublicMaskRisk, advice)
 	}
 	api, err := p.client(c)
 	if err != nil {

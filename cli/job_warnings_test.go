@@ -46,6 +46,7 @@ func TestJobInit_PrintsFilesWithoutWarnings(t *testing.T) {
 
 func TestJobWarnings_NameThePublicMaskKey(t *testing.T) {
 	t.Parallel()
+	const advice = "the coordinators' mask.key"
 	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
 	log := write(t, "log.csv", "user_id,problem_id,skill_id,correct,order_id\nann,q1,add,1,1\nann,q2,add,0,2\n")
 	text := "name: roster\nkind: features\ndata: {events: " + log + "}\n"
@@ -60,6 +61,9 @@ func TestJobWarnings_NameThePublicMaskKey(t *testing.T) {
 		o := cohort(t, "", env, args...)
 		if got := strings.Count(o.out+o.err, jobfile.PublicMaskRisk); got != 1 {
 			t.Errorf("%v: got %d warnings in %+v, want 1", args, got, o)
+		}
+		if got := o.out + o.err; !strings.Contains(got, advice) {
+			t.Errorf("%v: got %q, want it to contain %q", args, got, advice)
 		}
 	}
 }

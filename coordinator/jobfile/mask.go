@@ -29,7 +29,9 @@ func (s Spec) LacksMaskKey() bool {
 func SubmissionWarnings(text []byte, now time.Time, set ...string) []string {
 	spec, warnings := decodeWithWarnings(text, now, set)
 	if spec != nil && spec.LacksMaskKey() {
-		return append(warnings, "mask.key is not set: "+PublicMaskRisk+". Set it for real data (cohort docs security)")
+		const advice = "For real data, set mask.key in the job file to the same reference as the coordinators' mask.key, " +
+			"such as env:MASK_KEY (cohort docs security)"
+		return append(warnings, "mask.key is not set: "+PublicMaskRisk+". "+advice)
 	}
 	return warnings
 }

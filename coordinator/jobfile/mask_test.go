@@ -36,3 +36,12 @@ func TestSubmissionWarnings_NameThePublicMaskKey(t *testing.T) {
 		}
 	}
 }
+
+func TestSubmissionWarnings_SayHowToUseTheClustersMaskKey(t *testing.T) {
+	t.Parallel()
+	const want = "same reference as the coordinators' mask.key"
+	got := strings.Join(jobfile.SubmissionWarnings([]byte(pipelineJob), time.Time{}), "\n")
+	if !strings.Contains(got, want) {
+		t.Errorf("warnings = %q, want them to contain %q", got, want)
+	}
+}

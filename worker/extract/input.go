@@ -49,7 +49,7 @@ func newInput(ctx context.Context, env task.Env, a wire.Assignment, s wire.Impor
 	}
 	if !named {
 		env.Logger.Warn("student ids are masked with the default key, which is public: " +
-			"set mask.key to env:NAME, file:PATH or vault:PATH#FIELD for real data")
+			"for real data, set mask.key in the job file to the same reference as the coordinators' mask.key")
 	}
 	in.digests = mask.New(key)
 	if in.mask, err = newMasker(ctx, env, key); err != nil {
