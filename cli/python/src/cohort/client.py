@@ -103,6 +103,7 @@ class Client(Scores, Students, Exports):
         if split is not None:
             job["split"] = split
         done = self.run(job, settings, progress)
+        name = done["result"]["model"]  # settings may override register.model
         version = int(done["result"]["version"])
         if not done["result"].get("promoted", True):
             raise JobFailed(f"{name}@{version} was trained but not deployed: {done['result'].get('why')}")

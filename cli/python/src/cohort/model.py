@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from cohort.answers import read_answers
+from cohort.errors import Conflict, NotFound
 from cohort.frames import FIELDS, TIME_FIELDS, check_frame
 
 if TYPE_CHECKING:
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
 
 
 class Model:
-    """A deployed model and the job that trained it."""
+    """One version of a model, and the job that trained it."""
 
     def __init__(
         self,
@@ -37,7 +38,7 @@ class Model:
 
     def __repr__(self) -> str:
         """Return the name and the version."""
-        return f"<cohort model {self.name}@{self.version}>"
+        return f"<cohort model {self._reference}>"
 
     def predict(
         self,
@@ -55,15 +56,16 @@ class Model:
 
         at is the date of the next question; the default is immediately after each student's last answer. zone is the
         time zone of at and of times without an offset; the default is the time_zone of the training data, or else UTC.
+
+        The predictions always come from this version. If the version has no replica, the method raises Conflict. If
+        the version is deleted or the model is not deployed, it raises NotFound.
         """
         frame, zone = check_frame(data), zone or self._columns.get("time_zone")
         if self._data.get("layout"):  # the training data had a row per student, so frame has other columns
-            return self.client.predict(
-                frame, skills, at=at, zone=zone, columns=self._plain_columns(frame), model=self.name
-            )
+            return self._predict(frame, skills, at, zone, self._plain_columns(frame))
         answers, students = read_answers(frame, self._columns, self._data.get("multi_skill", "combine"))
         columns = {name: name for name in answers.columns}
-        p = self.client.predict(answers, skills, at=at, zone=zone, columns=columns, model=self.name)
+        p = self._predict(answers, skills, at, zone, columns)
         return p.rename(index=students)
 
     def score(
@@ -77,9 +79,7 @@ class Model:
         """
         data = data if isinstance(data, str) else check_frame(data)
         zone, settings = zone or self._columns.get("time_zone"), self._score_settings(data)
-        return self.client.score(
-            f"{self.name}@{self.version}", data, at=at, zone=zone, settings=settings, progress=progress
-        )
+        return self.client.score(self._reference, data, at=at, zone=zone, settings=settings, progress=progress)
 
     def export_scores(
         self,
@@ -94,7 +94,7 @@ class Model:
         data = data if isinstance(data, str) else check_frame(data)
         zone, settings = zone or self._columns.get("time_zone"), self._score_settings(data)
         return self.client.export_scores(
-            f"{self.name}@{self.version}", data, to, at=at, zone=zone, settings=settings, progress=progress
+            self._reference, data, to, at=at, zone=zone, settings=settings, progress=progress
         )
 
     def metrics(self) -> DataFrame:
@@ -112,6 +112,48 @@ class Model:
     def predictions(self) -> DataFrame:
         """Return the model's prediction for each held-out answer."""
         return self.client.predictions(self.job)
+
+    @property
+    def _reference(self) -> str:
+        return f"{self.name}@{self.version}"
+
+    def _predict(
+        self,
+        answers: DataFrame,
+        skills: Sequence[str] | None,
+        at: date | str | None,
+        zone: str | None,
+        columns: Mapping[str, str],
+    ) -> DataFrame:
+        try:
+            return self.client.predict(answers, skills, at=at, zone=zone, columns=columns, model=self._reference)
+        except (Conflict, NotFound) as e:
+            raise type(e)(self._explain_not_serving()) from e
+
+    def _explain_not_serving(self) -> str:
+        """Return why this version cannot predict, which versions are serving, and what to call instead."""
+        serving = " and ".join(f"{self.name}@{version}" for version in self.client._serving_versions(self.name))
+        alternative = f"No version of {self.name} is serving."
+        if serving:
+            alternative = f'To predict with {serving}, call client.predict(data, model="{self.name}").'
+        try:
+            stage = self.client._find_version(self._reference)["stage"]
+        except NotFound:
+            return f"{self._reference} cannot predict because it was deleted: train it again. {alternative}"
+        commands = self._deploy_commands(is_archived=stage == "archived", is_deployed=bool(serving))
+        return (
+            f"{self._reference} cannot predict because it is not serving: "
+            f"call score(), which needs no deployment, or run {commands}. {alternative}"
+        )
+
+    def _deploy_commands(self, *, is_archived: bool, is_deployed: bool) -> str:
+        """Return the commands that make this version serve. Only a rollback returns an archived version."""
+        start = f'"cohort deploy start {self._reference}"'
+        if not is_archived:
+            return start
+        if is_deployed:
+            return f'"cohort model rollback {self._reference} --traffic"'
+        return f'"cohort model rollback {self._reference}" and then {start}'
 
     def _score_settings(self, data: DataFrame | str) -> dict[str, object]:
         """Return the job file keys that read and mask data like the training data."""

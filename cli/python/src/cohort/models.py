@@ -6,7 +6,7 @@ import warnings
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, cast
 
-from cohort.errors import NotFound
+from cohort.errors import Conflict, NotFound
 from cohort.frames import FIELDS, TIME_FIELDS, check_frame, new_frame, split_by_student
 from cohort.jobfile import section_of
 from cohort.students import date_as_sent
@@ -62,6 +62,9 @@ class Models:
 
         at is the date of the next question; the default is immediately after each student's last answer. zone is the
         time zone of at and of times without an offset; the default is UTC. Invalid times are ignored with a warning.
+
+        model is NAME, which follows the deployment, or NAME@VERSION, which raises Conflict unless that version has a
+        replica. The default is the cluster's default model.
         """
         data = check_frame(data)
         found = self._recognize_columns(data, columns or {}, needed=("student", "skill", "correct"))
@@ -75,12 +78,30 @@ class Models:
             params["skills"] = [str(s) for s in skills]
         rows: list[dict[str, object]] = []
         for students, frame in split_by_student(data, names):
-            sent = {"dataframe_split": frame, "params": params}
-            answer = self._transport.request("POST", "/invocations", sent, query={"model": model}).json()
+            answer = self._invoke(model, {"dataframe_split": frame, "params": params})
             for warning in answer.get("warnings", []):
                 warnings.warn(warning, stacklevel=2)
             rows += [{"student": s, **p} for s, p in zip(students, answer["predictions"], strict=True)]
         return new_frame(rows).set_index("student")
+
+    def _invoke(self, model: str | None, body: Mapping[str, object]) -> Any:
+        """Request predictions, and check which version responded, because older clusters ignore the version."""
+        response = self._transport.request("POST", "/invocations", body, query={"model": model})
+        name, _, version = (model or "").partition("@")
+        if version.isdecimal() and response.version and int(response.version) != int(version):
+            raise Conflict(
+                f"{name}@{response.version} responded instead of {model}: "
+                "upgrade the cluster to select a version, or pass the model's name without a version"
+            )
+        return response.json()
+
+    def _serving_versions(self, model: str) -> list[int]:
+        """Return the versions of a model that receive traffic."""
+        try:
+            deployment = self._transport.request("GET", f"/v1/deployments/{escape(model)}").json()
+        except NotFound:
+            return []
+        return [route["version"] for route in deployment["routes"] or [] if route["percent"] > 0]
 
     def _describe_data(self, data: DataFrame, named: Mapping[str, str], overrides: Mapping[str, Any]) -> dict[str, Any]:
         """Return the keys of a job's data section. Columns that are set in overrides need not be detected."""
