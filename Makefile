@@ -3,12 +3,16 @@
 SHELL := /bin/bash
 GO    ?= go
 
-# The data directory, event log, split and fold for `make run`. Without EVENTS, it simulates students.
+# With any of these variables, `make run` runs the demo in one process and without faults. They set its data directory, event log,
+# split, fold and number of workers. Without EVENTS, it simulates students.
 DATA    ?=
 EVENTS  ?=
 SPLIT   ?=
 FOLD    ?= 1
 WORKERS ?= 2
+DEMO_IS_CONFIGURED = $(filter-out file,$(foreach name,DATA EVENTS SPLIT FOLD WORKERS,$(origin $(name))))
+DEMO_FLAGS = --workers $(WORKERS) --fold $(FOLD) \
+  $(if $(DATA),--data-dir $(DATA)) $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT))
 
 # All targets use the same build flags, so they share the build cache. go vet runs in `make lint`, not with each test.
 # The binary and the tests are linked without DWARF, so the compiler need not write it.
@@ -47,9 +51,8 @@ CI_PACKAGES := ./.ci/additions ./.ci/newcode ./.ci/runner ./.ci/statements ./.ci
 help: ## list these targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s%s\n", $$1, $$2 }' Makefile
 
-run: build ## run the whole pipeline in one process, from an event log to a serving model
-	@exec bin/cohort demo --workers $(WORKERS) --fold $(FOLD) \
-	  $(if $(DATA),--data-dir $(DATA)) $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT))
+run: build ## train on a local cluster while its leader and a worker are killed; EVENTS=FILE trains on your log instead
+	@exec bin/cohort demo $(if $(DEMO_IS_CONFIGURED),$(DEMO_FLAGS),--failover)
 
 test: ## test every package, in minutes; unchanged packages use Go's test cache
 	$(TEST) -short -timeout 20m ./... $(CI_PACKAGES)

@@ -17,7 +17,7 @@ import (
 )
 
 func (p *program) coordinatorCommand() *cli.Command {
-	c := p.command("coordinator", "", "run a coordinator", nodeFlags(), p.coordinator)
+	c := p.command("coordinator", "", "run a coordinator", append(nodeFlags(), untilEOFFlag()), p.coordinator)
 	c.Description = `The configuration file is YAML. "cohort job init coordinator" prints a template. SIGTERM or
 Ctrl-C shuts the coordinator down gracefully.`
 	return c
@@ -51,6 +51,7 @@ func readCoordinatorFile(c *cli.Context) (f node.CoordinatorFile, path string, e
 }
 
 func (p *program) coordinator(c *cli.Context) error {
+	c.Context = p.untilEOF(c)
 	hangup, stop := notifyHangup()
 	defer stop()
 	f, path, err := readCoordinatorFile(c)
@@ -90,6 +91,11 @@ func (p *program) coordinator(c *cli.Context) error {
 		return err
 	}
 	p.inform("coordinator %s at %s, data in %s", f.ID, n.URL(), f.DataDir)
+	if p.format == "json" {
+		if err := p.printJSON(map[string]string{"id": f.ID, "addr": n.URL()}); err != nil {
+			return errors.Join(err, closingError(n.Close()))
+		}
+	}
 	path = filepath.Join(f.DataDir, keys.AdminTokenFile)
 	if _, err := os.Stat(path); strings.HasPrefix(n.URL(), "https://") && (bootstraps || err == nil) {
 		p.inform("to log in as the first admin, run: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))

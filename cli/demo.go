@@ -33,6 +33,7 @@ const demoName = "demo"
 
 func (p *program) demoCommand() *cli.Command {
 	flags := append(clusterFlags(),
+		&cli.BoolFlag{Name: "failover", Usage: "kill the Raft leader and a worker during the training, and show that the weights do not change"},
 		&cli.StringFlag{Name: "events", Usage: "train on this CSV `FILE` of answers, optionally gzipped (default: simulated students)"},
 		&cli.StringFlag{Name: "split", Usage: "read each student's cross-validation fold from `FILE:COLUMN` (default: split the students randomly, with 20 % for testing and 20 % for validation)"},
 		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` for testing and the next fold for validation; without --split, N seeds the random split"},
@@ -73,6 +74,13 @@ The demo trains a rekt model, with or without an item column. It trains a dkt mo
 you pass --inputs, or if you set train.gpu or a key that only dkt has, such as model.layers. Use
 --set model.kind=KIND to choose explicitly.
 
+With --failover, the demo runs three coordinators and three workers as separate processes, and
+trains a dkt model on simulated students. During the training, it kills the Raft leader and one
+worker with SIGKILL, and reports the recovery. It then trains again on one worker, without cached
+results, and fails unless both sets of weights have the same hash. Finally, it restarts the two
+nodes and sends the example requests. Of the flags that configure the job and the cluster,
+--failover accepts only --http and --kernels.
+
 With --data-dir, a later run reuses the stages whose inputs have not changed, and compares its
 model with the version that is in production in that directory.
 
@@ -85,6 +93,9 @@ output pipe was closed.`
 func (p *program) demo(c *cli.Context) error {
 	if c.Bool("once") && c.Bool("stay") {
 		return usagef("--once and --stay cannot be combined")
+	}
+	if err := checkFailoverFlags(c); err != nil {
+		return err
 	}
 	spec, err := p.demoSpec(c)
 	if err == nil {
@@ -105,9 +116,13 @@ func (p *program) demo(c *cli.Context) error {
 	}
 	defer remove()
 	var staying atomic.Bool
-	err = runPromptly(ctx, func(ctx context.Context) error {
-		return p.demoIn(ctx, c, dir, spec, log, &staying)
-	})
+	if c.Bool("failover") {
+		err = p.demoFailover(ctx, c, dir, spec, &staying)
+	} else {
+		err = runPromptly(ctx, func(ctx context.Context) error {
+			return p.demoIn(ctx, c, dir, spec, log, &staying)
+		})
+	}
 	if cause := abandoned(ctx); cause != nil {
 		return cause
 	}

@@ -90,6 +90,8 @@ type demoOutput struct {
 	URL     string            `json:"url"`
 	Version int               `json:"serving"`
 	Asked   []exampleExchange `json:"asked"`
+
+	Failover *failoverOutcome `json:"failover,omitempty"`
 }
 
 // serve waits until a version of the model is serving, and sends it the example requests. The boolean argument reports

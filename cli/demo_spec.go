@@ -67,11 +67,11 @@ func (p *program) demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	return checkedSpec, nil
 }
 
-// demoKind returns the demo's model.kind. Unless --set chooses the kind, it is rekt by default. It is dkt if --inputs
-// is given, or if --set overrides train.gpu, train.precision or any model key except model.dropout.
+// demoKind returns the demo's model.kind. Unless --set chooses the kind, it is rekt by default. It is dkt if --inputs or
+// --failover is given, or if --set overrides train.gpu, train.precision or any model key except model.dropout.
 func demoKind(c *cli.Context) string {
 	kind := jobfile.ReKT
-	if c.String("inputs") != "" {
+	if c.String("inputs") != "" || c.Bool("failover") {
 		kind = jobfile.DKT
 	}
 	for _, set := range c.StringSlice("set") {

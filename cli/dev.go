@@ -19,7 +19,7 @@ func (p *program) devCommand() *cli.Command {
 		&cli.StringFlag{Name: "data-dir", Value: defaultDevDir, Usage: "store the cluster's data in `DIR`"},
 		&cli.StringFlag{Name: "http", Value: "127.0.0.1:7070", Usage: "`HOST:PORT` for the API"},
 		&cli.BoolFlag{Name: "insecure", Usage: "allow --http to listen on an address that other machines can reach"},
-		&cli.BoolFlag{Name: "until-eof", Usage: "exit when standard input closes, for example when the parent process exits"},
+		untilEOFFlag(),
 		&cli.BoolFlag{Name: "temporary", Usage: "store the data in a temporary directory that is removed on exit"},
 		&cli.StringFlag{
 			Name: "mask-key",
@@ -101,20 +101,23 @@ func (p *program) dev(c *cli.Context) (err error) {
 		flag = " --addr " + cluster.URL()
 	}
 	p.inform("  cohort job init --from YOUR_LOG.csv > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nPress Ctrl-C to stop the cluster. Unfinished jobs resume when you start it again.", flag, flag)
-	ctx := c.Context
-	if c.Bool("until-eof") {
-		ctx = p.untilEOF(ctx)
-	}
-	<-ctx.Done()
+	<-p.untilEOF(c).Done()
 	if err := cluster.Close(); err != nil {
 		return fmt.Errorf("stop: %w", err)
 	}
 	return nil
 }
 
-// untilEOF returns a context that is also canceled when standard input closes.
-func (p *program) untilEOF(ctx context.Context) context.Context {
-	ctx, end := context.WithCancel(ctx)
+func untilEOFFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "until-eof", Usage: "exit when standard input closes, for example when the parent process exits"}
+}
+
+// untilEOF returns the command's context. With --until-eof, that context is also canceled when standard input closes.
+func (p *program) untilEOF(c *cli.Context) context.Context {
+	if !c.Bool("until-eof") {
+		return c.Context
+	}
+	ctx, end := context.WithCancel(c.Context)
 	go func() {
 		defer end()
 		_, _ = io.Copy(io.Discard, p.in) // a read error counts as EOF

@@ -11,7 +11,7 @@ import (
 )
 
 func (p *program) workerCommand() *cli.Command {
-	c := p.command("worker", "", "run a worker", nodeFlags(), p.worker)
+	c := p.command("worker", "", "run a worker", append(nodeFlags(), untilEOFFlag()), p.worker)
 	c.Description = `The configuration file is YAML. "cohort job init worker" prints a template. On SIGTERM or
 Ctrl-C, the worker returns its tasks to the cluster and exits.`
 	return c
@@ -27,6 +27,7 @@ func readWorkerFile(c *cli.Context) (f node.WorkerFile, path string, err error) 
 }
 
 func (p *program) worker(c *cli.Context) error {
+	c.Context = p.untilEOF(c)
 	hangup, stop := notifyHangup()
 	defer stop()
 	f, path, err := readWorkerFile(c)

@@ -98,7 +98,7 @@ func systemSuites() []suite {
 		},
 		{
 			name: "journeys", about: "the installed binary as an unprivileged user in an unusual environment",
-			command: "make run; .ci/gotest -tags journeys ./bench/journeys",
+			command: "make run WORKERS=2; .ci/gotest -tags journeys ./bench/journeys", // a test runs the failover demo
 		},
 		{
 			name: "web", about: "the web UI: types, style, unit tests, and Chromium",

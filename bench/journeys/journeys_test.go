@@ -18,7 +18,7 @@ import (
 func TestDemo_RunsAndLeavesNoFiles(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
-	// The flags shorten the demo. CI's "journeys" suite also runs the full demo, through "make run".
+	// The flags shorten the demo. CI's "journeys" suite also runs the full demo, through "make run WORKERS=2".
 	out := u.do("demo", "--once", "--epochs", "1", "--set", "tune.trials=2", "--set", "cross_validate.folds=2")
 	if !strings.Contains(out, "sha256:") {
 		t.Errorf("got %q, want the hash of the weights", out)

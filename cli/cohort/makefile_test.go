@@ -36,6 +36,23 @@ func TestMakefile_UserTargetsRunOnlyPortableCommands(t *testing.T) {
 	}
 }
 
+func TestMakefile_RunsFailoverDemoUnlessVariableIsSet(t *testing.T) {
+	t.Parallel()
+	for arguments, want := range map[string]string{
+		"run":                 "--failover",
+		"run WORKERS=2":       "--workers 2 --fold 1",
+		"run FOLD=3":          "--workers 2 --fold 3",
+		"run DATA=kept":       "--workers 2 --fold 1 --data-dir kept",
+		"run EVENTS=log.csv":  "--workers 2 --fold 1 --events log.csv",
+		"run SPLIT=s.csv:col": "--workers 2 --fold 1 --split s.csv:col",
+	} {
+		_, flags, _ := strings.Cut(scriptOf(t, strings.Fields(arguments)...), "bin/cohort demo")
+		if got := strings.Join(strings.Fields(flags), " "); got != want {
+			t.Errorf("make %s passes %q, want %q", arguments, got, want)
+		}
+	}
+}
+
 func TestMakefile_BuildsTheDockerfilesBinaryForLinux(t *testing.T) {
 	t.Parallel()
 	dockerfile, err := os.ReadFile(filepath.Join(root, "cli/package/container/Dockerfile"))
