@@ -8,7 +8,9 @@ import (
 	"strings"
 )
 
-//go:embed *.md
+// The pattern omits README.md, which is the table of contents for readers of the repository.
+//
+//go:embed [a-z]*.md
 var files embed.FS
 
 // A Page is one topic of the manual, in Markdown.

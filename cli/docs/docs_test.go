@@ -9,7 +9,7 @@ import (
 )
 
 func TestPages_IncludesEveryFile(t *testing.T) {
-	want, err := filepath.Glob("*.md")
+	want, err := filepath.Glob("[a-z]*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

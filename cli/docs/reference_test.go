@@ -25,6 +25,7 @@ func TestReference_IsCurrent(t *testing.T) {
 		"configuration.md": {"the doc comments of node.CoordinatorFile, node.WorkerFile and their sections", writeConfiguration},
 		"rest-api.md":      {"coordinator/api/routes/openapi.json", writeAPI},
 		"metrics.md":       {"the Help strings of the Prometheus collectors", writeMetrics},
+		"README.md":        {"the table of contents in docs.go and the titles of the pages", writeIndex},
 		"alerts.md":        {"the conditions and default rules in coordinator/jobfile/alert_check.go", writeAlerts},
 	} {
 		t.Run(file, func(t *testing.T) {

@@ -1,0 +1,55 @@
+//go:build journeys
+
+package journeys
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// varyingParts matches the parts of the failover demo's output that depend on timing.
+var varyingParts = regexp.MustCompile(`127\.0\.0\.1:\d+|\bc[123]\b|\d+\.\d s\b|[01] steps?\b|steps \d+ to \d+, and was lost`)
+
+// normalizeStory masks the parts of the story that differ between runs. It omits the steps of the surviving workers, because a busy
+// machine can delay or even exclude a worker.
+func normalizeStory(lines []string) (story []string) {
+	for _, line := range lines {
+		isAboutSteps := strings.Contains(line, " trained ")
+		isAboutVictim := strings.Contains(line, "w2 trained steps")
+		if isAboutSteps && !isAboutVictim {
+			continue
+		}
+		story = append(story, varyingParts.ReplaceAllString(line, "X"))
+	}
+	return slices.Compact(story)
+}
+
+// The demo itself fails unless the second training run has computed every step; see checkTrainedAlone in package cli.
+func TestFailoverDemo_PrintsTheTranscriptOfTheREADME(t *testing.T) {
+	t.Parallel()
+	readme, err := os.ReadFile("../../README.md")
+	must(t, err)
+	steps := parseSteps(strings.Split(string(readme), "\n"))
+	if len(steps) != 1 || steps[0].command != "make run" {
+		t.Fatalf("the README shows the commands %+v, want only make run", steps)
+	}
+
+	u := newUser(t)
+	u.env = append(u.env, "TMPDIR="+u.dir)
+	got := strings.Split(u.do("demo", "--failover"), "\n")
+	if !matches(normalizeStory(steps[0].output), normalizeStory(got)) {
+		t.Errorf("the demo prints:\n%s\nthe README shows:\n%s", strings.Join(got, "\n"), strings.Join(steps[0].output, "\n"))
+	}
+	const maxLines = 35 // in a terminal, ten more lines say how to use the cluster
+	if len(got) > maxLines {
+		t.Errorf("the demo prints %d lines, want at most %d", len(got), maxLines)
+	}
+	left, err := os.ReadDir(u.dir)
+	must(t, err)
+	if len(left) > 0 {
+		t.Errorf("the temporary directory contains %v, want nothing", left)
+	}
+}

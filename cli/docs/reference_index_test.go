@@ -1,0 +1,24 @@
+package docs_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cohort/cli/docs"
+)
+
+// writeIndex lists the pages of the manual in reading order.
+func writeIndex(_ *testing.T, b *strings.Builder) {
+	b.WriteString("# The cohort manual\n\n")
+	b.WriteString("The binary contains this manual. `cohort docs TOPIC` prints a page, and `cohort docs search WORDS` searches all pages.\n")
+	part := ""
+	for _, page := range docs.Pages() {
+		if page.Part != part {
+			part = page.Part
+			fmt.Fprintf(b, "\n## %s\n", part)
+			writeHeader(b, "Page", "Topic")
+		}
+		writeRow(b, fmt.Sprintf("[%s](%s.md)", page.Title, page.Name), codeList(page.Name))
+	}
+}
