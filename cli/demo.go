@@ -76,10 +76,9 @@ you pass --inputs, or if you set train.gpu or a key that only dkt has, such as m
 
 With --failover, the demo runs three coordinators and three workers as separate processes, and
 trains a dkt model on simulated students. During the training, it kills the Raft leader and one
-worker with SIGKILL, and reports the recovery. It then trains again on one worker, without cached
-results, and fails unless both sets of weights have the same hash. Finally, it restarts the two
-nodes and sends the example requests. Of the flags that configure the job and the cluster,
---failover accepts only --http and --kernels.
+worker with SIGKILL, and reports the recovery. It then restarts both nodes, and trains again on
+one worker, without cached results. It fails unless both sets of weights have the same hash. Of
+the flags that configure the job and the cluster, --failover accepts only --http and --kernels.
 
 With --data-dir, a later run reuses the stages whose inputs have not changed, and compares its
 model with the version that is in production in that directory.

@@ -147,7 +147,7 @@ func (d *failoverDemo) tellStory(ctx context.Context, addr, dir string, spec job
 	if err := d.cluster.awaitRejoining(ctx, d.outcome.KilledLeader); err != nil {
 		return err
 	}
-	d.say("6. Query the model. The cluster is healthy: 3 coordinators vote, and 3 workers are ready.")
+	d.say("6. Query the model. All 3 coordinators and 3 workers are healthy again.")
 	if err := d.serve(ctx, true); err != nil || d.format != "json" {
 		return err
 	}
@@ -225,8 +225,7 @@ func (d *failoverDemo) finishPipeline(ctx context.Context) (wire.JobView, error)
 	for _, w := range j.Training.Workers {
 		d.say("     %s", describeSteps(w))
 	}
-	d.say("   %s@%d is deployed. Its test AUC is %.3f, against %.3f for a logistic regression.",
-		r.Model, r.Version, r.Test.AUC, r.Baselines["logistic"].AUC)
+	d.say("   The model is deployed. Its test AUC is %.3f, against %.3f for a logistic regression.", r.Test.AUC, r.Baselines["logistic"].AUC)
 	return j, nil
 }
 
@@ -249,12 +248,12 @@ func (d *failoverDemo) trainUndisturbed(ctx context.Context, spec jobfile.Spec, 
 	if err != nil {
 		return err
 	}
-	d.say("   weights with the kills  sha256:%s", first.Weights)
-	d.say("   weights undisturbed     sha256:%s", second.Weights)
+	d.say("   3 workers, with kills  sha256:%s", first.Weights)
+	d.say("   1 worker, no faults    sha256:%s", second.Weights)
 	if err := checkSameWeights(first.Weights, second.Weights); err != nil {
 		return err
 	}
-	d.say("   The hashes are equal: neither the kills nor the number of workers changed the model.")
+	d.say("   The weights have the same hash: neither the kills nor the number of workers changed the model.")
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -39,6 +40,17 @@ func hasTrainingEnded(j wire.JobView) bool {
 	return slices.ContainsFunc(j.Stages, func(s wire.StageView) bool { return s.Name == "train" && s.Status.Final() })
 }
 
+// checkProgress returns an error if a job has failed, or if it has spent demoPatience without a running stage.
+func checkProgress(j wire.JobView) error {
+	if j.Status.Final() {
+		return jobError(j)
+	}
+	if time.Duration(j.Waited)*time.Millisecond > demoPatience {
+		return fmt.Errorf("job %s has waited for more than %v: %s", j.ID, demoPatience, valueOrDash(oneLine(j.Reason)))
+	}
+	return nil
+}
+
 // isReadyForKills reports whether all workers train, and have completed the first epoch.
 func isReadyForKills(j wire.JobView) (bool, error) {
 	if hasTrainingEnded(j) {
@@ -58,29 +70,29 @@ func hasRecovered(before, now wire.JobView, victim string) (bool, error) {
 		}
 	}
 	if hasTrainingEnded(now) {
-		return false, errors.New("the training ended without a recovery, so the kills came too late to prove anything; run the demo again")
+		return false, errors.New("the training ended, but no surviving worker has reported a recovery; run the demo again")
 	}
 	return false, nil
 }
 
 // describeResumption says what the recovery between two views of a training run has cost.
 func describeResumption(before, after *wire.TrainingView) string {
-	source := "from memory"
+	source := "keep the weights in memory"
 	if after.Reloads > before.Reloads {
-		source = "from a checkpoint"
+		source = "load a checkpoint"
 	}
-	return fmt.Sprintf("The other workers resume %s after a pause of %.1f s, and repeat %s.",
+	return fmt.Sprintf("The other workers %s, pause for %.1f s, and repeat %s.",
 		source, float64(after.LastMS)/1000, plural(after.Twice-before.Twice, "step"))
 }
 
-// describeSteps says which steps a worker has trained, and how it left unless it finished.
+// describeSteps says in which steps a worker has taken part.
 func describeSteps(w wire.TrainingWorker) string {
-	text := fmt.Sprintf("%s trained steps %s to %s", w.Node, groupDigits(w.FirstStep), groupDigits(w.LastStep))
+	text := fmt.Sprintf("%s took part in steps %s to %s", w.Node, groupDigits(w.FirstStep), groupDigits(w.LastStep))
 	if w.FirstStep == 0 {
-		text = w.Node + " trained no step"
+		text = w.Node + " took part in no step"
 	}
 	if w.Left != wire.WorkerFinished {
-		text += ", and was " + string(w.Left)
+		text += ", and then dropped out"
 	}
 	return text
 }

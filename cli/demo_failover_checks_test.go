@@ -103,6 +103,10 @@ func TestFailoverChecks_RejectResultsThatProveNothing(t *testing.T) {
 		err     error
 		wantErr bool
 	}{
+		{name: "running", err: checkProgress(wire.JobView{Waited: 900})},
+		{name: "done", err: checkProgress(wire.JobView{Job: wire.Job{Status: wire.Done}})},
+		{name: "failed", err: checkProgress(wire.JobView{Job: wire.Job{Status: wire.Failed}}), wantErr: true},
+		{name: "stuck", err: checkProgress(wire.JobView{Waited: 2 * demoPatience.Milliseconds()}), wantErr: true},
 		{name: "trained alone", err: checkTrainedAlone(alone, 90)},
 		{name: "cached", err: checkTrainedAlone(cached, 90), wantErr: true},
 		{name: "not trained", err: checkTrainedAlone(wire.JobView{}, 90), wantErr: true},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cohort/cli/localcluster"
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
@@ -19,7 +20,7 @@ const (
 	demoVictim = "w2" // the worker that is killed
 
 	demoPollInterval = 25 * time.Millisecond
-	// demoPatience limits the waits that normally take a second or two. A job has no limit, because its time depends on the CPU.
+	// demoPatience limits the waits that normally take a second or two. A stage has no limit, because its time depends on the CPU.
 	demoPatience = 2 * time.Minute
 )
 
@@ -36,6 +37,13 @@ type demoCluster struct {
 
 // start starts all nodes, and waits until the cluster is healthy. front is the listen address of demoFront.
 func (c *demoCluster) start(ctx context.Context, front string) error {
+	listener, err := node.Listen(ctx, "--http", front, false) // reports an unusable address before any node has started
+	if err != nil {
+		return err
+	}
+	if err := listener.Close(); err != nil {
+		return fmt.Errorf("--http %s: %w", front, err)
+	}
 	for _, id := range demoCoordinators() {
 		listen := localcluster.AnyPort
 		if id == demoFront {
@@ -133,7 +141,7 @@ func (c *demoCluster) readLeader(ctx context.Context) (string, error) {
 	return status.Leader, err
 }
 
-// awaitJob reads a job until isReached returns true or an error. A job that fails is an error too.
+// awaitJob reads a job until isReached returns true or an error. A job that fails or is stuck is an error too.
 func (c *demoCluster) awaitJob(ctx context.Context, id string, isReached func(wire.JobView) (bool, error)) (j wire.JobView, err error) {
 	for {
 		err = awaitDemoState(ctx, "job "+id+" cannot be read", func(ctx context.Context) (err error) {
@@ -143,8 +151,8 @@ func (c *demoCluster) awaitJob(ctx context.Context, id string, isReached func(wi
 		if err != nil {
 			return j, err
 		}
-		if j.Status.Final() && j.Status != wire.Done {
-			return j, jobError(j)
+		if err := checkProgress(j); err != nil {
+			return j, err
 		}
 		if reached, err := isReached(j); reached || err != nil {
 			return j, err

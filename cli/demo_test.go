@@ -145,8 +145,9 @@ func TestDemo_DoesNotServeModelThatFailsAGate(t *testing.T) {
 	cohort(t, "", nil, strings.Fields(line+" --http 0.0.0.0:0")...).expect(t, 1, "is reachable from other machines")
 }
 
-func TestDemo_FailoverRejectsFlagsThatChangeItsJob(t *testing.T) {
+func TestDemo_FailoverRejectsWrongFlagsBeforeItStarts(t *testing.T) {
 	t.Parallel()
 	cohort(t, "", nil, "demo", "--failover", "--workers", "5").expect(t, 2, "cannot be combined with --workers")
 	cohort(t, "", nil, "demo", "--failover", "--set", "train.lr=1").expect(t, 2, "cannot be combined with --set")
+	cohort(t, "", nil, "demo", "--failover", "--http", "7070").expect(t, 1, `--http "7070": want HOST:PORT`)
 }

@@ -25,6 +25,9 @@ func (p *program) printTraining(t *wire.TrainingView) error {
 	if t.Recoveries > 0 {
 		p.printf("%s\n", describeRecoveries(t))
 	}
+	if t.Rewound > 0 {
+		p.printf("resuming from a checkpoint repeated %s\n", plural(int(t.Rewound), "step"))
+	}
 	if t.WaitWorkers > 0 {
 		p.printf("on %d workers, %.0f %% of a step went to the allreduce, waiting and the update\n", t.WaitWorkers, 100*t.WaitFraction)
 	}

@@ -37,7 +37,7 @@ on 2 workers, 31 % of a step went to the allreduce, waiting and the update
 		{
 			name: "running",
 			training: wire.TrainingView{
-				WorkersOmitted: 3, Limit: 1,
+				WorkersOmitted: 3, Rewound: 40, Limit: 1,
 				Workers: []wire.TrainingWorker{
 					{Node: "north", FirstStep: 1, LastStep: 9, Fraction: 1, Share: 1000},
 					{Node: "south", Left: wire.WorkerReleased, Reason: "preempted by job x"},
@@ -48,6 +48,7 @@ WORKER  STEPS   WORK   STATUS
 north   1 to 9  100 %  training, with 100 % of each step
 south   -       -      preempted by job x
 not shown: 3 workers that left earlier
+resuming from a checkpoint repeated 40 steps
 limited to 1 worker: more would mostly wait for each other; see cohort docs distributed-training
 `,
 		},

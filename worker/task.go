@@ -157,7 +157,7 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 		Epochs: func(ctx context.Context, epochs []wire.EpochMetrics, steps *wire.RoundSteps) error {
 			return n.putEpochs(ctx, t, epochs, steps)
 		},
-		Ready:       func(ctx context.Context, addr string) error { return n.reportReady(ctx, t, addr) },
+		Ready: func(ctx context.Context, addr string) error { return n.reportReady(ctx, t, addr) },
 	}, t.a)
 }
 

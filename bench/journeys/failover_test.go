@@ -11,14 +11,14 @@ import (
 )
 
 // varyingParts matches the parts of the failover demo's output that depend on timing.
-var varyingParts = regexp.MustCompile(`127\.0\.0\.1:\d+|\bc[123]\b|\d+\.\d s\b|[01] steps?\b|steps \d+ to \d+, and was lost`)
+var varyingParts = regexp.MustCompile(`127\.0\.0\.1:\d+|\bc[123]\b|\d+\.\d s\b|repeat \d+ steps?\b|steps \d+ to \d+, and then dropped out`)
 
 // normalizeStory masks the parts of the story that differ between runs. It omits the steps of the surviving workers, because a busy
 // machine can delay or even exclude a worker.
 func normalizeStory(lines []string) (story []string) {
 	for _, line := range lines {
-		isAboutSteps := strings.Contains(line, " trained ")
-		isAboutVictim := strings.Contains(line, "w2 trained steps")
+		isAboutSteps := strings.Contains(line, " took part in ")
+		isAboutVictim := strings.Contains(line, "w2 took part in steps")
 		if isAboutSteps && !isAboutVictim {
 			continue
 		}

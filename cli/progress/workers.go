@@ -13,6 +13,7 @@ import (
 type workerNotices struct {
 	index      uint64 // Raft index of the latest change that was reported
 	recoveries int
+	rewound    int64
 }
 
 // A workerChange is a line about workers that joined or left at a Raft index.
@@ -29,7 +30,7 @@ func (n *workerNotices) due(j wire.JobView) (lines []string) {
 		return nil
 	}
 	reported := n.index
-	for _, change := range listChanges(t.Workers) {
+	for _, change := range listChanges(sinceLastStop(t.Workers)) {
 		if change.index > reported {
 			lines = append(lines, t.Stage+": "+change.text)
 			n.index = change.index
@@ -39,7 +40,22 @@ func (n *workerNotices) due(j wire.JobView) (lines []string) {
 		n.recoveries = t.Recoveries
 		lines = append(lines, fmt.Sprintf("%s: resumed after a pause of %.2f s", t.Stage, float64(t.LastMS)/1000))
 	}
+	if t.Rewound > n.rewound {
+		lines = append(lines, fmt.Sprintf("%s: resumed from a checkpoint; repeated steps: %s", t.Stage, GroupDigits(t.Rewound-n.rewound)))
+		n.rewound = t.Rewound
+	}
 	return lines
+}
+
+// sinceLastStop returns the workers that have joined since the job was last stopped, so that a retry reports only its own changes.
+func sinceLastStop(workers []wire.TrainingWorker) []wire.TrainingWorker {
+	var stop uint64
+	for _, w := range workers {
+		if w.Left == wire.WorkerStopped {
+			stop = max(stop, w.LeaveIndex)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(workers), func(w wire.TrainingWorker) bool { return w.JoinIndex < stop })
 }
 
 // listChanges returns the departures and the joins in the order in which they happened. It omits the workers that stayed until

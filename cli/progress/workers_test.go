@@ -51,6 +51,21 @@ func TestWorkerNotices_ReportsEachChangeOnce(t *testing.T) {
 	}
 }
 
+func TestWorkerNotices_ReportsOnlyTheRetryOfStoppedJob(t *testing.T) {
+	t.Parallel()
+	j := trainingOn(
+		wire.TrainingWorker{Node: "north", JoinIndex: 10, LeaveIndex: 15, Left: wire.WorkerLost},
+		wire.TrainingWorker{Node: "south", JoinIndex: 10, LeaveIndex: 20, Left: wire.WorkerStopped},
+		wire.TrainingWorker{Node: "south", JoinIndex: 30},
+	)
+	j.Training.Rewound = 1200
+	want := []string{"train: started on worker south", "train: resumed from a checkpoint; repeated steps: 1,200"}
+	var n workerNotices
+	if d := cmp.Diff(want, n.due(j)); d != "" {
+		t.Errorf("lines (-want +got):\n%s", d)
+	}
+}
+
 func TestWorkerNotices_LeavesEndedJobToItsResult(t *testing.T) {
 	t.Parallel()
 	j := trainingOn(wire.TrainingWorker{Node: "north", JoinIndex: 10, LeaveIndex: 20, Left: wire.WorkerLost})

@@ -169,6 +169,8 @@ type TrainingView struct {
 	Workers []TrainingWorker `json:"workers,omitempty"`
 	// WorkersOmitted is the number of earlier entries that Workers no longer has.
 	WorkersOmitted int `json:"workers_omitted,omitempty"`
+	// Rewound counts the steps that were repeated because the training run resumed from a checkpoint. Twice omits them.
+	Rewound int64 `json:"rewound_steps,omitempty"`
 	// WaitFraction is the fraction of a step that a worker spent outside the computation of its gradients: in the allreduce,
 	// waiting for other workers, and updating the weights. It is the latest measurement with several workers, and WaitWorkers is
 	// their number. Both are absent if no such round lasted long enough.

@@ -43,6 +43,8 @@ type WorkerHistory struct {
 	Round uint64 `json:"round"`
 	Step  int64  `json:"step"`
 	Work  int64  `json:"work"` // the sum of the work of all entries, including the dropped entries
+	// Rewound counts the steps that were repeated because the training run resumed from a checkpoint.
+	Rewound int64 `json:"rewound_steps,omitempty"`
 	// Recovery has the highest counts that a worker has reported.
 	Recovery Membership `json:"recovery"`
 	// Pace is the latest pace of a round with several workers.

@@ -118,7 +118,7 @@ func (m *monitor) StepDone(r dkt.StepReport, state func() (*dkt.State, error)) {
 
 	now := m.now()
 	m.countStep(now)
-	m.recordStep(r)
+	m.recordStep(r, now)
 	m.env.Logger.Debug("step done", "epoch", r.Epoch, "step", r.Step)
 	if r.Step == r.Steps { // validation comes next
 		m.pauseRate(now)

@@ -38,7 +38,7 @@ func TestTrain_EachMemberReportsItsLastStep(t *testing.T) {
 	}
 }
 
-func TestMonitor_ReportsFirstStepOfRoundAtOnce(t *testing.T) {
+func TestMonitor_ReportsFirstStepAtOnceAndThenPeriodically(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		reports := make(chan wire.RoundSteps, 2)
@@ -61,9 +61,14 @@ func TestMonitor_ReportsFirstStepOfRoundAtOnce(t *testing.T) {
 		if delay := time.Since(begin); delay != 0 {
 			t.Errorf("the report was sent after %v, want no delay", delay)
 		}
+
+		m.savesCheckpoints = true
+		m.recordStep(dkt.StepReport{Epoch: 3, Step: 6, Steps: 10}, begin.Add(reportStepsEvery))
+		m.recordStep(dkt.StepReport{Epoch: 3, Step: 7, Steps: 10}, begin)
 		m.reporter.finish()
-		if len(reports) > 0 {
-			t.Errorf("second report %+v, want none for an ordinary step", <-reports)
+		want.LastStep = 26
+		if d := cmp.Diff(want, <-reports); d != "" {
+			t.Errorf("periodic report (-want +got):\n%s", d)
 		}
 	})
 }

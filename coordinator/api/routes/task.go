@@ -131,18 +131,17 @@ func addReports(t *wire.TrainingView, reports map[string]wire.Progress) {
 	t.Recoveries = all.Recoveries
 	t.LastMS = all.LastMS
 	t.WorstMS = all.WorstMS
+	var step int64 // the members complete each step together, but report at different times
 	for k := range t.Members {
 		m := &t.Members[k]
-		if q := reports[m.Task].Membership; q != nil && q.Round == t.Round {
-			m.Share = q.Share
+		if q := reports[m.Task]; q.Membership != nil && q.Membership.Round == t.Round {
+			m.Share = q.Membership.Share
+			step = max(step, q.Done)
 		}
 	}
-	for k := range t.Workers {
-		worker := &t.Workers[k]
-		q := reports[worker.Task]
-		isTraining := worker.Left == "" && worker.FirstStep > 0
-		if isTraining && q.Membership != nil && q.Membership.Round == t.Round {
-			worker.LastStep = max(worker.LastStep, q.Done)
+	for k, worker := range t.Workers {
+		if worker.Left == "" && worker.FirstStep > 0 {
+			t.Workers[k].LastStep = max(worker.LastStep, step)
 		}
 	}
 }

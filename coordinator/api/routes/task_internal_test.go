@@ -10,6 +10,7 @@ func TestAddReports_ExtendsOnlyWorkersThatStillTrain(t *testing.T) {
 	t.Parallel()
 	training := wire.TrainingView{
 		Stage: "train", Round: 9, Recoveries: 2, WorstMS: 800,
+		Members: []wire.MemberView{{Member: wire.Member{Task: "j/train/0"}}},
 		Workers: []wire.TrainingWorker{
 			{Task: "j/train/0", FirstStep: 1, LastStep: 10, Left: wire.WorkerLost},
 			{Task: "j/train/0", FirstStep: 11, LastStep: 11},

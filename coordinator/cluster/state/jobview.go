@@ -105,7 +105,11 @@ func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.Stag
 			tasks = append(tasks, v.Tasks(nil, s.Job, part.Name)...)
 		}
 	}
-	view.Workers = workersOf(tasks, v.workerHistory(w, s).Workers)
+	var earlier []wire.TrainingWorker
+	if s.Status.Final() { // a running stage lists the workers that it has now
+		earlier = v.workerHistory(w, s).Workers
+	}
+	view.Workers = workersOf(tasks, earlier)
 	view.Usage = sumUsage(tasks)
 	return view
 }

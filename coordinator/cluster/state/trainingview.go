@@ -53,7 +53,11 @@ func addHistory(view *wire.TrainingView, h wire.WorkerHistory) {
 	view.Workers = slices.Clone(h.Workers)
 	for k, worker := range view.Workers {
 		view.Workers[k].Fraction = float64(worker.Work) / float64(max(h.Work, 1))
+		if rank := slices.IndexFunc(view.Members, func(m wire.MemberView) bool { return m.Task == worker.Task }); rank >= 0 {
+			view.Members[rank].Share = worker.Share // a task's last entry is that of the newest round
+		}
 	}
+	view.Rewound = h.Rewound
 	view.WorkersOmitted = h.Omitted
 	view.Twice = h.Recovery.Twice
 	view.Reloads = h.Recovery.Reload

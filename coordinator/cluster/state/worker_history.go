@@ -22,15 +22,20 @@ func (t *tx) recordMembers(s *wire.Stage, round *wire.Round) {
 		return
 	}
 	record := t.copyEpochs(s.Job, s.Name)
-	h := wire.WorkerHistory{Round: round.Number}
+	var h wire.WorkerHistory
 	if record.History != nil {
 		h = *record.History
+	} else if s.Round == 0 && s.Checkpoint == nil { // otherwise the first steps may predate the history
+		h.Round = round.Number
 	}
 
 	h.Workers = slices.Clone(h.Workers)
 	for k, worker := range h.Workers {
 		if worker.Left == "" && round.Rank(worker.Task) < 0 {
 			recalled := t.recallReason(worker.Task)
+			if recalled == "" && len(round.Members) == 0 {
+				recalled = "released, because too few workers remain"
+			}
 			h.Workers[k] = afterLeaving(worker, departureForCause(wire.CauseNode, recalled), recalled, t.index)
 		}
 	}
@@ -149,10 +154,10 @@ func withSteps(h wire.WorkerHistory, r wire.RoundSteps) wire.WorkerHistory {
 	h.Workers = slices.Clone(h.Workers)
 	if r.Round > h.Round {
 		creditSteps(&h, r.FirstStep-1)
+		h.Rewound += h.Step - (r.FirstStep - 1)
 		h.Round = r.Round
 		h.Step = r.FirstStep - 1
 	}
-	h.Step = max(h.Step, r.FirstStep-1) // a history that began during an upgrade lacks the earlier steps
 	for k, worker := range h.Workers {
 		if share, ok := r.Shares[worker.Task]; ok && wasInRound(worker, r.Round) {
 			h.Workers[k].Share = share

@@ -125,6 +125,12 @@ func TestWorkerHistory_FollowsTrainingBackToCheckpoint(t *testing.T) {
 	third := l.formRound("c")
 	l.reportSteps("c", wire.RoundSteps{Round: third, FirstStep: 41, LastStep: 80})
 	l.checkWorkers("a 1-50 50% lost", "b 31-40 10% lost", "c 41-80 40% ")
+	if got := l.training().Rewound; got != 20 {
+		t.Errorf("rewound steps = %d, want 20", got)
+	}
+	if got := l.training().Members[0].Share; got != 1000 {
+		t.Errorf("share of the last member = %d, want 1000", got)
+	}
 }
 
 func TestWorkerHistory_RecordsHowWorkerLeft(t *testing.T) {
@@ -132,6 +138,7 @@ func TestWorkerHistory_RecordsHowWorkerLeft(t *testing.T) {
 		l.must(wire.CmdRecallTasks, wire.RecallTasks{Tasks: []wire.TokenOf{l.tokenOn("b")}, Reason: "preempted"})
 		l.formRound("a")
 	}
+	suspend := func(l trainingLog) { l.formRound() }
 	fail := func(cause wire.Cause) func(trainingLog) {
 		return func(l trainingLog) { l.endTask("b", wire.TaskResult{Error: "ended", Cause: cause}) }
 	}
@@ -144,6 +151,7 @@ func TestWorkerHistory_RecordsHowWorkerLeft(t *testing.T) {
 		{name: "killed", leave: func(l trainingLog) { l.kill("b") }, want: wire.WorkerLost},
 		{name: "silent", leave: func(l trainingLog) { l.formRound("a") }, want: wire.WorkerLost},
 		{name: "recalled", leave: recall, want: wire.WorkerReleased, reason: "preempted"},
+		{name: "below the minimum", leave: suspend, want: wire.WorkerReleased, reason: "released, because too few workers remain"},
 		{name: "shut down", leave: fail(wire.CauseDrain), want: wire.WorkerReleased},
 		{name: "retried", leave: fail(wire.CauseTask), want: wire.WorkerFailed},
 		{name: "fatal error", leave: fail(wire.CauseFatal), want: wire.WorkerFailed},
@@ -219,7 +227,8 @@ func TestWorkerHistory_BeginsWithFirstRoundAfterUpgrade(t *testing.T) {
 		t.Errorf("the previous level stores %+v, want no record", stored[0])
 	}
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.WorkerHistories})
-	second := l.formRound("a", "b")
-	l.reportSteps("a", wire.RoundSteps{Round: second, FirstStep: 41, LastStep: 50})
-	l.checkWorkers("a 41-50 50% ", "b 41-50 50% ")
+	l.formRound("a", "b", "c") // breaks before its first step
+	third := l.formRound("a", "b")
+	l.reportSteps("a", wire.RoundSteps{Round: third, FirstStep: 41, LastStep: 50})
+	l.checkWorkers("a 41-50 50% ", "b 41-50 50% ", "c 0-0 0% lost")
 }

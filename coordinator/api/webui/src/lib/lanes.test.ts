@@ -52,6 +52,9 @@ test('only measured costs are described', () => {
   }
   const quiet: Training = { stage: 'train', round: 1, rounds: 1, members: [], ...counts }
   expect(describeTraining(quiet)).toEqual([])
+  expect(describeTraining({ ...quiet, rewound_steps: 40 })).toEqual([
+    'Resuming from a checkpoint repeated 40 steps.',
+  ])
   const costs = {
     recoveries: 1,
     worst_recovery_ms: 1_800,

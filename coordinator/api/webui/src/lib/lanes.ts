@@ -49,6 +49,7 @@ export function describeTraining(t: Training): string[] {
   const sentences = [
     t.workers_omitted && `Not shown: ${plural(t.workers_omitted, 'worker')} that left earlier.`,
     t.recoveries && `Recovery cost ${pauses} and ${plural(t.steps_twice, 'repeated step')}.`,
+    t.rewound_steps && `Resuming from a checkpoint repeated ${plural(t.rewound_steps, 'step')}.`,
     t.wait_workers &&
       `On ${t.wait_workers} workers, ${percent(t.wait_fraction)} of a step went to the allreduce, waiting and the update.`,
     t.limit && `The job is limited to ${plural(t.limit, 'worker')}, because more would mostly wait.`,
