@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -31,7 +32,7 @@ func (g *generator) runSchedules() {
 	g.proposeAll(due)
 }
 
-func (g *generator) proposeAll(decisions []placement.Decision) {
+func (g *generator) proposeAll(decisions []scheduler.Decision) {
 	for _, d := range decisions {
 		g.propose(d.Number, d.Body)
 	}

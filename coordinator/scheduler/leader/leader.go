@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
@@ -195,7 +196,7 @@ func (l *loop) runStep(ctx context.Context, k int, step decideStep) (wait time.D
 }
 
 // proposeAll proposes the decisions in order.
-func (l *loop) proposeAll(ctx context.Context, decisions []placement.Decision) {
+func (l *loop) proposeAll(ctx context.Context, decisions []scheduler.Decision) {
 	for _, d := range decisions {
 		l.Try(ctx, d.Number, d.Body)
 	}

@@ -3,6 +3,7 @@ package placement
 import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cron"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 )
 
@@ -20,11 +21,11 @@ func BackfillPriority(schedule int) int {
 }
 
 // stepBackfills returns the next step of each open backfill that can make progress.
-func stepBackfills(v *state.View) []Decision {
-	var all []Decision
+func stepBackfills(v *state.View) []scheduler.Decision {
+	var all []scheduler.Decision
 	for _, b := range v.OpenBackfills() {
 		if c, ok := stepBackfill(v, b); ok {
-			all = append(all, Decision{wire.CmdStepBackfill, c})
+			all = append(all, scheduler.Decision{Number: wire.CmdStepBackfill, Body: c})
 		}
 	}
 	return all

@@ -8,15 +8,10 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
-
-// Decision is a command for the leader to propose. Body is the command's type in package wire.
-type Decision struct {
-	Number wire.Number
-	Body   any
-}
 
 // maxPlacements limits the assignments in one command, so that a log entry stays small.
 const maxPlacements = 256
@@ -30,7 +25,7 @@ const maxPlacements = 256
 //
 // A task on a CPU gets only the cores that its stage requests, and borrows more from its worker; see grantsSpareCores. If a
 // job finds no capacity, it preempts (recalls) elastic tasks of lower priority.
-func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
+func Decide(v *state.View, now int64) (decisions []scheduler.Decision, next int64) {
 	p := newPlanner(v, now)
 	for _, n := range v.Nodes(nil) {
 		if n.Status == wire.NodeDraining {
@@ -49,7 +44,7 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 	}
 
 	if len(p.batch) > 0 {
-		p.decisions = append(p.decisions, Decision{wire.CmdAssign, wire.Assign{Placements: p.batch}})
+		p.decisions = append(p.decisions, scheduler.Decision{Number: wire.CmdAssign, Body: wire.Assign{Placements: p.batch}})
 	}
 	if p.next == math.MaxInt64 {
 		p.next = 0
@@ -103,7 +98,7 @@ type planner struct {
 	unplaced     []unplacedTasks
 	isPreempting bool // true while preemption frees capacity for a job; jobs of lower priority then get no assignments
 	batch        []wire.Placement
-	decisions    []Decision
+	decisions    []scheduler.Decision
 	placed       int
 
 	reservedGPUs   places // GPUs that are held back for waiting stages
@@ -248,5 +243,5 @@ func (p *planner) placeGang(s *wire.Stage, tasks []*wire.Task) {
 		}
 		placements = append(placements, p.assignTask(k, s, o))
 	}
-	p.decisions = append(p.decisions, Decision{wire.CmdAssign, wire.Assign{Placements: placements, Gang: true}})
+	p.decisions = append(p.decisions, scheduler.Decision{Number: wire.CmdAssign, Body: wire.Assign{Placements: placements, Gang: true}})
 }

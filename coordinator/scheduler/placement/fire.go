@@ -6,6 +6,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -20,7 +21,7 @@ const maxScheduledRuns = 1000
 // Due returns the commands for the schedules and backfills that are due. now is the leader's clock in Unix
 // milliseconds. Each schedule or backfill takes at most one step per call, because its next step depends on the result.
 // All returned commands are valid in v. next is the earliest time at which more work is due, or 0.
-func Due(v *state.View, now int64) (decisions []Decision, next int64) {
+func Due(v *state.View, now int64) (decisions []scheduler.Decision, next int64) {
 	if v.Level() < featurelevel.Schedules {
 		return nil, 0
 	}
@@ -50,7 +51,7 @@ func Due(v *state.View, now int64) (decisions []Decision, next int64) {
 
 // Rewinds returns commands that reset each schedule whose next run is later than its cron expression allows at time
 // now. This happens if a schedule ran or was stored while the leader's clock was ahead.
-func Rewinds(v *state.View, now int64) (decisions []Decision) {
+func Rewinds(v *state.View, now int64) (decisions []scheduler.Decision) {
 	if v.Level() < featurelevel.ClockRecovery {
 		return nil
 	}
@@ -62,7 +63,7 @@ func Rewinds(v *state.View, now int64) (decisions []Decision) {
 		// Look ahead by gracePeriod, so that a run that another leader has just recorded is not repeated.
 		if next := line.Next(now + gracePeriod); next != 0 && next < s.Next {
 			c := wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: next}
-			decisions = append(decisions, Decision{wire.CmdFireSchedule, c})
+			decisions = append(decisions, scheduler.Decision{Number: wire.CmdFireSchedule, Body: c})
 		}
 	}
 	return decisions
@@ -80,36 +81,36 @@ func findRunningJob(v *state.View, s *wire.Schedule) *wire.Job {
 // warnOfLateRun returns the decision to warn about a run that has missed its deadline (finish_by). run is the
 // schedule's running job, or nil. Each run gets at most one warning. Until then, warnOfLateRun calls wake with the
 // deadline.
-func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64)) (Decision, bool) {
+func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64)) (scheduler.Decision, bool) {
 	if run == nil || run.Warning != "" {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 	deadline := s.When.Deadline(run.At)
 	wake(deadline)
 	if deadline == 0 || now < deadline {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 	text := fmt.Sprintf("has not finished %s after its scheduled time (finish_by: %s)", s.When.FinishBy, s.When.FinishBy)
-	return Decision{wire.CmdWarnJob, wire.WarnJob{Job: run.ID, Warning: text}}, true
+	return scheduler.Decision{Number: wire.CmdWarnJob, Body: wire.WarnJob{Job: run.ID, Warning: text}}, true
 }
 
 // fireDue returns the command that records the scheduled runs that are due, or false if it can record none. run is the
 // schedule's running job, or nil. The overlap policy applies to a single run that is on time. The catch-up policy
 // applies to runs that were missed because the cluster had no leader.
-func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
+func fireDue(s *wire.Schedule, run *wire.Job, now int64) (scheduler.Decision, bool) {
 	if s.Paused || s.Next == 0 || s.Next > now {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 	line, err := s.When.Line()
 	if err != nil {
-		return Decision{}, false // this release does not know the time zone; the run stays due until a newer release is the leader
+		return scheduler.Decision{}, false // this release does not know the time zone; the run stays due until a newer release is the leader
 	}
 	limit := maxScheduledRuns
 	if s.When.Catchup == jobfile.CatchupAll {
 		limit = wire.KeepFirings - len(s.Waiting) // further runs stay due until the queue has room
 	}
 	if limit <= 0 {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 
 	due := []int64{s.Next}
@@ -132,7 +133,7 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 	default:
 		c.Firings = catchUp(s, run, due, complete, now)
 	}
-	return Decision{wire.CmdFireSchedule, c}, true
+	return scheduler.Decision{Number: wire.CmdFireSchedule, Body: c}, true
 }
 
 // catchUp marks the overdue runs as missed, and returns their records. The newest run is an exception: it still starts
@@ -221,20 +222,20 @@ func countKeptScheduledRuns(s *wire.Schedule) int {
 // startWaiting returns the command that starts the first waiting run, if that run may start now. A paused schedule
 // starts only manually triggered runs. run is the schedule's running job, or nil. A running job blocks the start,
 // unless the overlap policy is "stop".
-func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (Decision, bool) {
+func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (scheduler.Decision, bool) {
 	if len(s.Waiting) == 0 {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 	first := s.Waiting[0]
 	if s.Paused && first.By != wire.ByTrigger {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 	c := wire.StartRun{Schedule: s.Name, At: first.At, By: first.By}
 	if run != nil {
 		// Catch-up runs wait for their predecessor even under the policy "stop". Otherwise each of them would stop the
 		// previous run.
 		if s.When.Overlap != jobfile.OverlapStop || first.By == wire.ByCatchup {
-			return Decision{}, false
+			return scheduler.Decision{}, false
 		}
 		c.Stop = run.ID
 	}
@@ -243,7 +244,7 @@ func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (Decision, boo
 	if err != nil {
 		c.Error = err.Error()
 	}
-	return Decision{wire.CmdStartRun, c}, true
+	return scheduler.Decision{Number: wire.CmdStartRun, Body: c}, true
 }
 
 // RunOf returns the job and the stages of a scheduled run. The job ID consists of the schedule's name and the scheduled

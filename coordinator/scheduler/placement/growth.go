@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 )
 
@@ -37,7 +38,7 @@ type paces struct {
 // each stage's latest pace, keyed by job and stage. The other arguments are like those of FormRounds.
 func LimitGrowth(
 	v *state.View, reports map[[2]string]wire.Pace, requests map[string]PendingRequest, memory Growth, now int64,
-) (decisions []Decision) {
+) (decisions []scheduler.Decision) {
 	running := map[[2]string]bool{}
 	for _, j := range v.OpenJobs() {
 		for s := range v.Running(j.ID) {
@@ -61,7 +62,7 @@ func LimitGrowth(
 				c.Recall = tasksBeyond(c.Limit, v, r, pace.Shares)
 			}
 			if c.Limit != s.Limit {
-				decisions = append(decisions, Decision{wire.CmdLimitStage, c})
+				decisions = append(decisions, scheduler.Decision{Number: wire.CmdLimitStage, Body: c})
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -37,7 +38,7 @@ func chooseWitnesses(v *state.View, members []*wire.Task) (witnesses []wire.Witn
 //
 // If a link fails from both ends but neither worker is to blame, the newer member is excluded from the stage's rounds
 // for a while. The exclusion is recorded in memory, for the next call of FormRounds. now is as for FormRounds.
-func JudgeLinks(v *state.View, checks map[wire.TokenOf]wire.Links, memory Rounds, now int64) (decisions []Decision) {
+func JudgeLinks(v *state.View, checks map[wire.TokenOf]wire.Links, memory Rounds, now int64) (decisions []scheduler.Decision) {
 	if len(checks) == 0 {
 		return nil
 	}
@@ -140,7 +141,7 @@ func (m linkMap) isIsolated(node string) bool {
 }
 
 // suspendIsolated returns the decision to suspend the first isolated worker that can be suspended.
-func (m linkMap) suspendIsolated(v *state.View) (Decision, bool) {
+func (m linkMap) suspendIsolated(v *state.View) (scheduler.Decision, bool) {
 	for _, node := range slices.Sorted(maps.Keys(m.from)) {
 		if !m.isIsolated(node) {
 			continue
@@ -154,7 +155,7 @@ func (m linkMap) suspendIsolated(v *state.View) (Decision, bool) {
 			return d, true
 		}
 	}
-	return Decision{}, false
+	return scheduler.Decision{}, false
 }
 
 // endOfFailedLink returns the member that should leave because a link between two members fails from both ends, or nil.

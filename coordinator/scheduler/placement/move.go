@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -58,7 +59,7 @@ type ReplicaFaults struct {
 // A replica moves if it is slow, if its node is draining or suspended, or if its node has at least two more replicas of
 // the version, or of all models, than another node. If no replica of a version is reachable, a replacement starts
 // immediately, because the leases of their nodes may take seconds to expire.
-func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (decisions []Decision, next int64, current Moves) {
+func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (decisions []scheduler.Decision, next int64, current Moves) {
 	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: faults.Unreachable, slow: faults.Slow, probing: faults.Probing, last: last}
 	m.current = Moves{arrivals: map[string]arrival{}, ready: map[wire.TokenOf]int64{}, spreadAt: last.spreadAt}
 	m.recordArrivals()
@@ -83,7 +84,7 @@ type mover struct {
 	probing       map[string]bool
 	last, current Moves
 	plan          *planner // created on first use
-	decisions     []Decision
+	decisions     []scheduler.Decision
 	moving        int // number of unfinished moves
 }
 
@@ -225,7 +226,7 @@ func (m *mover) stopReplaced(k *wire.Task) {
 // release adds the decision to take a replica off its node.
 func (m *mover) release(k *wire.Task) {
 	c := wire.ReleaseTasks{Tasks: []wire.TokenOf{tokenOf(k)}, Cause: wire.CauseDrain}
-	m.decisions = append(m.decisions, Decision{wire.CmdReleaseTasks, c})
+	m.decisions = append(m.decisions, scheduler.Decision{Number: wire.CmdReleaseTasks, Body: c})
 }
 
 // isUnusable reports whether a node that runs tasks is draining or suspended.
@@ -304,7 +305,7 @@ func (m *mover) move(s *wire.Stage, k *wire.Task, unfit places) bool {
 	plan.servingLoad()[k.Node]--
 	p := plan.assignTask(k, s, o)
 	c := wire.MoveReplica{Replica: tokenOf(k), Node: p.Node, Session: p.Session, Granted: p.Granted}
-	m.decisions = append(m.decisions, Decision{wire.CmdMoveReplica, c})
+	m.decisions = append(m.decisions, scheduler.Decision{Number: wire.CmdMoveReplica, Body: c})
 	return true
 }
 

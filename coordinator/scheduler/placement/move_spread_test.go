@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -56,7 +57,7 @@ func (p *platform) run(d time.Duration) {
 	p.t.Helper()
 	for end := p.now + d.Milliseconds(); p.now < end; p.now += 1000 {
 		p.roll()
-		var decisions []placement.Decision
+		var decisions []scheduler.Decision
 		decisions, _, p.memory = placement.MoveReplicas(p.s.Read(), p.now, p.faults, p.memory)
 		for _, d := range decisions {
 			p.must(d.Number, d.Body)

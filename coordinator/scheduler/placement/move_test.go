@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -57,7 +58,7 @@ func (m *moving) on() string {
 func (m *moving) pass(h *traffic, d time.Duration) {
 	m.t.Helper()
 	for end := m.now + d.Milliseconds(); m.now < end; m.now += 1000 {
-		var decisions []placement.Decision
+		var decisions []scheduler.Decision
 		faults := placement.ReplicaFaults{Unreachable: m.unreachable, Slow: m.slow}
 		decisions, _, m.moves = placement.MoveReplicas(m.s.Read(), m.now, faults, m.moves)
 		for _, d := range decisions {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -36,7 +37,7 @@ func (p *planner) drainNode(n *wire.Node) {
 
 // recallTasks adds the decision to recall tasks.
 func (p *planner) recallTasks(tasks []wire.TokenOf, reason string) {
-	p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{Tasks: tasks, Reason: reason}})
+	p.decisions = append(p.decisions, scheduler.Decision{Number: wire.CmdRecallTasks, Body: wire.RecallTasks{Tasks: tasks, Reason: reason}})
 }
 
 // recallLower preempts (recalls) elastic tasks of jobs below the given priority, to make room for the unplaced tasks.

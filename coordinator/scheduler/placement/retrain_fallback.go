@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/settings"
@@ -12,7 +13,7 @@ import (
 
 // DueFallbacks returns the commands that roll models back to their starters, because the retraining after an erasure has
 // failed its gates. Otherwise the weights that were trained on the erased students would stay in production.
-func DueFallbacks(v *state.View) (decisions []Decision, err error) {
+func DueFallbacks(v *state.View) (decisions []scheduler.Decision, err error) {
 	if v.Level() < featurelevel.SafeRetraining {
 		return nil, nil
 	}
@@ -73,22 +74,22 @@ func sharesHistoriesWithStarter(v *state.View, old *wire.ModelVersion) bool {
 func fallbackJobID(old *wire.ModelVersion) string { return "starter-" + old.Remaining.Job }
 
 // fallBack returns the command that rolls a version back to a starter. It moves the traffic too if the version is serving.
-func fallBack(v *state.View, old, starter *wire.ModelVersion) (Decision, error) {
+func fallBack(v *state.View, old, starter *wire.ModelVersion) (scheduler.Decision, error) {
 	reason := fmt.Sprintf("version %d was trained on erased students, and job %s failed its gates", old.Version, old.Remaining.Job)
 	d, isDeployed := v.Deployment(nil, old.Model)
 	if !isDeployed || d.Base() != old.Version {
 		m, _ := v.Model(nil, old.Model)
-		return Decision{wire.CmdPromote, wire.Promote{
+		return scheduler.Decision{Number: wire.CmdPromote, Body: wire.Promote{
 			Model: old.Model, Version: starter.Version, Rollback: true, Reason: reason, CheckIndex: m.ModifyIndex,
 		}}, nil
 	}
 
 	key, ok := v.Key(nil, starter.Key)
 	if !ok {
-		return Decision{}, fmt.Errorf("the signing key %s of %s@%d is unknown", starter.Key, starter.Model, starter.Version)
+		return scheduler.Decision{}, fmt.Errorf("the signing key %s of %s@%d is unknown", starter.Key, starter.Model, starter.Version)
 	}
 	job, stages, err := Serve(starter, key.Public, d.Spec, fallbackJobID(old))
-	return Decision{wire.CmdStartDeployment, wire.StartDeployment{
+	return scheduler.Decision{Number: wire.CmdStartDeployment, Body: wire.StartDeployment{
 		Model: old.Model, Version: starter.Version, Spec: d.Spec, Auto: true, Rollback: true, Reason: reason,
 		Job: job, Stages: stages, CheckIndex: d.ModifyIndex,
 	}}, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 )
 
@@ -27,7 +28,7 @@ type Live func(model string) map[int]wire.LiveStats
 //
 // The caller must pass the returned Health to the next call, as the parameter named last. next is the earliest time at
 // which more work is due, or 0.
-func Rollout(v *state.View, now int64, live Live, last Health) (decisions []Decision, next int64, current Health) {
+func Rollout(v *state.View, now int64, live Live, last Health) (decisions []scheduler.Decision, next int64, current Health) {
 	current = Health{breaches: map[Breach]int64{}, unused: map[string]int64{}}
 	next = math.MaxInt64
 	for _, d := range v.Deployments(nil) {
@@ -57,7 +58,7 @@ type rollout struct {
 	d          *wire.Deployment
 	breachText string // describes the threshold that the new version currently exceeds; empty if there is none
 	overdue    bool   // the breach has lasted long enough for a rollback
-	decision   *Decision
+	decision   *scheduler.Decision
 
 	unused map[string]int64 // see Health.unused
 }
@@ -99,13 +100,13 @@ func (r *rollout) moveTraffic(c wire.MoveTraffic) *wire.Error {
 	if refused := r.v.CheckMoveTraffic(c); refused != nil {
 		return refused
 	}
-	r.decision = &Decision{wire.CmdMoveTraffic, c}
+	r.decision = &scheduler.Decision{Number: wire.CmdMoveTraffic, Body: c}
 	return nil
 }
 
 // stopReplicas sets r.decision to a command that stops the replicas of a version.
 func (r *rollout) stopReplicas(version int, reason string) {
-	r.decision = &Decision{wire.CmdStopDeployment, wire.StopDeployment{
+	r.decision = &scheduler.Decision{Number: wire.CmdStopDeployment, Body: wire.StopDeployment{
 		Model: r.d.Model, Version: version, Reason: reason, CheckIndex: r.d.ModifyIndex,
 	}}
 }

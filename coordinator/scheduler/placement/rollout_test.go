@@ -16,6 +16,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -132,7 +133,7 @@ func (h *traffic) ready() {
 func (h *traffic) roll() (next int64) {
 	h.t.Helper()
 	for range 10 {
-		var decisions []placement.Decision
+		var decisions []scheduler.Decision
 		live := func(string) map[int]wire.LiveStats { return h.live }
 		decisions, next, h.health = placement.Rollout(h.s.Read(), h.now, live, h.health)
 		if len(decisions) == 0 {

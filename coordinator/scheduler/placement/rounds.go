@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 )
 
@@ -60,7 +61,7 @@ type exclusion struct {
 // If two consecutive rounds break before a training step is completed, one member is temporarily excluded: the member
 // with the most failed connections, or the newest member in a tie. This guarantees progress under any network partition,
 // because two consecutive rounds either complete a step or lead to a smaller round, down to the stage's minimum.
-func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds, now int64) (decisions []Decision, next int64) {
+func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds, now int64) (decisions []scheduler.Decision, next int64) {
 	next = math.MaxInt64
 	running := map[[2]string]bool{}
 	for _, j := range v.OpenJobs() {
@@ -72,7 +73,7 @@ func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds
 			rs := inspectRound(v, s, requests, memory.forStage(s), now)
 			round, retryAt := rs.decideRound()
 			if round != nil {
-				decisions = append(decisions, Decision{wire.CmdFormRound, *round})
+				decisions = append(decisions, scheduler.Decision{Number: wire.CmdFormRound, Body: *round})
 			} else if retryAt > 0 {
 				next = min(next, retryAt)
 			}

@@ -4,24 +4,25 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/wire"
 )
 
 // Suspend returns the decision to suspend a worker on the evidence of other workers. It returns false if the state
 // would reject the command: below featurelevel.WorkerHealth, if the worker is already suspended, or if it is the last
 // usable worker and the evidence is a suspicion.
-func Suspend(v *state.View, node string, f wire.NodeFault) (Decision, bool) {
+func Suspend(v *state.View, node string, f wire.NodeFault) (scheduler.Decision, bool) {
 	n, ok := v.Node(nil, node)
 	if !ok || !v.CanSuspend(n, f.Evidence) {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
-	return Decision{wire.CmdSuspendNode, wire.SuspendNode{Node: n.ID, Session: n.Session, NodeFault: f}}, true
+	return scheduler.Decision{Number: wire.CmdSuspendNode, Body: wire.SuspendNode{Node: n.ID, Session: n.Session, NodeFault: f}}, true
 }
 
 // ResumeWorkers returns the decisions to end the suspensions that are over. A worker stays suspended while it is down
 // or its own checks fail. A suspension that rests on a suspicion ends early if no worker is usable. now is the leader's
 // clock in Unix milliseconds.
-func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
+func ResumeWorkers(v *state.View, now int64) (decisions []scheduler.Decision) {
 	nodes := v.Nodes(nil)
 	for _, n := range nodes {
 		s := n.Health.Suspension
@@ -36,7 +37,7 @@ func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
 		canEndEarly := s.Evidence == wire.EvidenceSuspicion && n.Status == wire.NodeReady
 		isNeeded := canEndEarly && !slices.ContainsFunc(nodes, (*wire.Node).Usable)
 		if now >= s.Until || clockWentBack || isNeeded {
-			decisions = append(decisions, Decision{wire.CmdResumeNode, wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}})
+			decisions = append(decisions, scheduler.Decision{Number: wire.CmdResumeNode, Body: wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}})
 		}
 	}
 	return decisions

@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/tune"
@@ -20,11 +21,11 @@ import (
 //
 // The map argument is a cache that the caller keeps between calls. Trials uses it to skip studies whose trials have not
 // changed.
-func Trials(v *state.View, last map[string]StudyProgress) []Decision {
+func Trials(v *state.View, last map[string]StudyProgress) []scheduler.Decision {
 	if v.Level() < wire.CmdCloseFan.Level() {
 		return nil
 	}
-	var decisions []Decision
+	var decisions []scheduler.Decision
 	open := map[string]bool{}
 	for _, j := range v.OpenJobs() {
 		for _, study := range v.Fans(j.ID) {
@@ -84,10 +85,10 @@ func isStudyReady(v *state.View, study *wire.Stage) bool {
 
 // stepStudy returns the next step of one study, if there is one now. The step adds trial stages until search.Lag of
 // them are running, or closes the study once the search is done. stepStudy keeps the state of the search in seen.walk.
-func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *StudyProgress) (Decision, bool) {
+func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *StudyProgress) (scheduler.Decision, bool) {
 	var set wire.TuneSettings
 	if err := json.Unmarshal(study.Settings, &set); err != nil {
-		return Decision{}, false // the settings were written by a newer release
+		return scheduler.Decision{}, false // the settings were written by a newer release
 	}
 	search := tuning.Study(set)
 	if search.Check() != nil {
@@ -104,7 +105,7 @@ func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Stu
 	}
 	running := len(trials) - len(results)
 	if running >= search.Lag {
-		return Decision{}, false
+		return scheduler.Decision{}, false
 	}
 
 	if seen.walk == nil {
@@ -121,11 +122,11 @@ func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Stu
 
 	switch {
 	case len(added) > 0:
-		return Decision{wire.CmdAddStages, wire.AddStages{Job: study.Job, Stages: added}}, true
+		return scheduler.Decision{Number: wire.CmdAddStages, Body: wire.AddStages{Job: study.Job, Stages: added}}, true
 	case done && running == 0:
 		return closeStudy(study, trials), true
 	}
-	return Decision{}, false
+	return scheduler.Decision{}, false
 }
 
 // trialStage returns the stage for one rung of a trial. It is a gang of one task with one core, so that several trials
@@ -179,12 +180,12 @@ func runsFromScratch(v *state.View, study *wire.Stage) bool {
 }
 
 // closeStudy returns the command that closes a study. The results of the successful trials become the study's inputs.
-func closeStudy(study *wire.Stage, trials []*wire.Stage) Decision {
+func closeStudy(study *wire.Stage, trials []*wire.Stage) scheduler.Decision {
 	inputs := map[string]string{}
 	for _, trial := range trials {
 		if trial.Status == wire.Done {
 			inputs[trial.Name] = trial.Name + "/trial"
 		}
 	}
-	return Decision{wire.CmdCloseFan, wire.CloseFanOut{Job: study.Job, Stage: study.Name, Inputs: inputs}}
+	return scheduler.Decision{Number: wire.CmdCloseFan, Body: wire.CloseFanOut{Job: study.Job, Stage: study.Name, Inputs: inputs}}
 }

@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/seedtest"
@@ -144,7 +145,7 @@ func (l *simulation) lead() (next int64) {
 
 // propose commits a decision. At random, the leader fails just before or after the commit, and a new leader with a
 // later clock makes the same decision again.
-func (l *simulation) propose(d placement.Decision) {
+func (l *simulation) propose(d scheduler.Decision) {
 	l.t.Helper()
 	dies := l.chance != nil && d.Number >= wire.CmdPutSchedule && l.chance.IntN(4) == 0
 	if dies && l.chance.IntN(2) == 0 {
