@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -458,5 +459,16 @@ func (c *cluster) promise(settled map[string]int64) {
 			c.t.Fatalf("%+v is settled twice", f)
 		}
 		here[key], settled[key] = true, f.Settled
+	}
+}
+
+func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
+	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, _, err := placement.ParseStored(&j)
+	if err != nil || stored.Train.FirstAnswers != jobfile.FirstAnswersIncluded {
+		t.Errorf("got train.first_answers %q, %v; want %q", stored.Train.FirstAnswers, err, jobfile.FirstAnswersIncluded)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"math"
 	"testing"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 )
@@ -112,16 +111,6 @@ func TestLimitGrowth_LiftsTheLimitDuringAPartition(t *testing.T) {
 	}
 	c.decide()
 	c.expect("tasks before and during the partition", []int{2, 8}, []int{len(members), len(c.running())})
-}
-
-func TestSubmit_PassesGrowAlwaysToTrainStage(t *testing.T) {
-	for grow, want := range map[string]bool{jobfile.GrowAlways: true, jobfile.GrowAuto: false} {
-		for _, s := range submitAsCLI(t, rektFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
-			if s.Run == jobfile.Elastic && (s.GrowsAlways != want || s.Min != 1 || s.Tasks != 4) {
-				t.Errorf("grow: %s: got the stage %+v", grow, s)
-			}
-		}
-	}
 }
 
 func TestLimitGrowth_TriesFewerGPUsEvenIfComputeBound(t *testing.T) {

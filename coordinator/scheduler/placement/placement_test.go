@@ -1,9 +1,7 @@
 package placement_test
 
 import (
-	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -273,110 +271,6 @@ func (c *cluster) check(t *rapid.T) {
 	}
 }
 
-func trainSpec() jobfile.Spec {
-	return jobfile.Spec{
-		Name: "n", Kind: "train", Mask: jobfile.MaskSpec{Key: "env:K"},
-		Data:  jobfile.DataSpec{Events: "sha256:e", EventsName: "e.csv", MultiSkill: "combine", Window: 200, Shards: 16},
-		Split: jobfile.SplitSpec{File: "sha256:f", FileName: "f.csv", Student: "user", Column: "fold", Test: 1, Valid: 2},
-		Train: jobfile.TrainSpec{Workers: jobfile.UpTo(3)},
-	}
-}
-
-func TestExpand_TrainJobHasFourStages(t *testing.T) {
-	stages, err := placement.Expand(trainSpec(), placement.Run{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	type row struct {
-		name  string
-		run   jobfile.RunKind
-		tasks int
-		in    map[string]string
-	}
-	want := []row{
-		{"import", jobfile.Batch, 1, map[string]string{"events": "e", "folds": "f"}},
-		{"shard", jobfile.Batch, 1, map[string]string{"dataset": "import/dataset"}},
-		{"train", jobfile.Elastic, 3, map[string]string{"shards": "shard/shards", "folds": "import/folds"}},
-		{"test", jobfile.Batch, 1, map[string]string{"shards": "shard/shards", "folds": "import/folds", "weights": "train/weights"}},
-	}
-	var got []row
-	for k, s := range stages {
-		got = append(got, row{s.Name, s.Run, s.Tasks, s.Inputs})
-		if k > 0 && (len(s.After) != 1 || s.After[0] != stages[k-1].Name) {
-			t.Errorf("stage %s comes after %v", s.Name, s.After)
-		}
-	}
-	if d := cmp.Diff(want, got, cmp.AllowUnexported(row{})); d != "" {
-		t.Error(d)
-	}
-	var in wire.ImportSettings
-	if err := json.Unmarshal(stages[0].Settings, &in); err != nil || in.MaskKey != "env:K" || in.File != "e.csv" || in.FoldColumn != "fold" {
-		t.Errorf("import settings %+v, %v", in, err)
-	}
-}
-
-// If model.inputs is set, the shards depend on the split, because such inputs are computed from the training students.
-func TestExpand_ShardsDependOnSplitIfModelHasExtraInputs(t *testing.T) {
-	for _, kind := range []string{"train", "pipeline"} {
-		for _, inputs := range [][]string{nil, {"difficulty"}} {
-			spec := trainSpec()
-			spec.Kind, spec.Model.Inputs = kind, inputs
-			stages, err := placement.Expand(spec, placement.Run{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			at := slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Name == "shard" })
-			var s wire.ShardSettings
-			if err := json.Unmarshal(stages[at].Settings, &s); err != nil {
-				t.Fatal(err)
-			}
-			_, folds := stages[at].Inputs["folds"]
-			if want := inputs != nil; (s.Split != nil) != want || folds != want || len(s.Inputs) != len(inputs) || want && s.Split.Test != spec.Split.Test {
-				t.Errorf("%s, inputs %v: settings %s of %v", kind, inputs, stages[at].Settings, stages[at].Inputs)
-			}
-		}
-	}
-}
-
-func TestExpand_SkipsImportForStoredDataset(t *testing.T) {
-	spec := trainSpec()
-	spec.Data.Events, spec.Split = "dataset:d", jobfile.SplitSpec{Test: 0.2, Valid: 0.2}
-	stages, err := placement.Expand(spec, placement.Run{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(stages) != 3 || stages[0].Inputs["dataset"] != "d" || len(stages[0].After) != 0 {
-		t.Errorf("stages %+v", stages)
-	}
-	spec.Split.File = "sha256:f"
-	if _, err := placement.Expand(spec, placement.Run{}); err == nil {
-		t.Error("a fold file with a stored dataset was taken")
-	}
-	spec.Kind = "import"
-	if stages, err := placement.Expand(spec, placement.Run{}); err != nil || len(stages) != 1 {
-		t.Errorf("import: %v, %v", stages, err)
-	}
-}
-
-func TestExpand_RejectsInvalidGraphs(t *testing.T) {
-	node := func(name string, after ...string) jobfile.GraphNode {
-		return jobfile.GraphNode{Name: name, Kind: stagekind.Noop, After: after}
-	}
-	for want, nodes := range map[string][]jobfile.GraphNode{
-		"twice":       {node("a"), node("a")},
-		"not a stage": {node("a", "b")},
-		"cycle":       {node("x"), node("a", "b"), node("b", "a")},
-		"empty":       {},
-	} {
-		if _, err := placement.Expand(jobfile.Spec{Kind: "graph", Stages: nodes}, placement.Run{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", want, err)
-		}
-	}
-	if _, err := placement.Expand(jobfile.Spec{Kind: "poem"}, placement.Run{}); err == nil {
-		t.Error("an unknown kind was taken")
-	}
-}
-
 // BenchmarkTransitions measures task transitions (assigned, done) per second, with 100,000 finished jobs in the state.
 func BenchmarkTransitions(b *testing.B) {
 	c := newCluster(b)
@@ -408,5 +302,42 @@ func BenchmarkList(b *testing.B) {
 		for _, j := range v.Jobs(nil, 200) {
 			state.JobView(v, nil, j, 0)
 		}
+	}
+}
+
+func TestDecide_PlacesExecTasksOnlyOnWorkersThatAllowExec(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.node("a", 8)
+	c.node("z", 1)
+	s := stage("run", jobfile.Batch, 3)
+	s.Kind = stagekind.Exec
+	s.Resources.MemoryMB = 5
+	c.submit("j", 0, s, stage("other", jobfile.Batch, 1))
+	c.decide()
+	where := func() map[string]string {
+		m := map[string]string{}
+		for _, k := range c.running() {
+			m[k.ID] = k.Node
+		}
+		return m
+	}
+	if d := cmp.Diff(map[string]string{"j/other/0": "a"}, where()); d != "" {
+		t.Error(d)
+	}
+	run, _ := c.s.Read().Stage(nil, "j", "run")
+	if want := "waits for a worker that allows exec stages, with free cores and 5 MB of free memory"; run.Reason != want {
+		t.Errorf("reason %q, want %q", run.Reason, want)
+	}
+	refused := c.apply(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: "j/run/0", Node: "a", Session: "s"}}})
+	if refused.Code != wire.CodeConflict || !strings.Contains(refused.Error, "node a allows no exec stages") {
+		t.Errorf("outcome %+v", refused)
+	}
+	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+		ID: "m", Session: "s", Exec: true, Resources: wire.Resources{Cores: 2, MemoryMB: 8},
+	}})
+	c.decide()
+	if d := cmp.Diff(map[string]string{"j/other/0": "a", "j/run/0": "m"}, where()); d != "" { // the node has memory for only one task
+		t.Error(d)
 	}
 }

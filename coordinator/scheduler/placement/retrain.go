@@ -1,6 +1,8 @@
 package placement
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"strings"
 
@@ -217,4 +219,21 @@ func ParseStored(j *wire.Job) (spec jobfile.Spec, erased bool, err error) {
 func storedText(spec jobfile.Spec) (string, error) {
 	text, err := spec.Text()
 	return strings.ReplaceAll(text, erasedUpload, erasedName), err
+}
+
+// retrainingPrefix returns the beginning of the IDs of all jobs that retrain a version on its current remaining data.
+func retrainingPrefix(old *wire.ModelVersion) string {
+	sum := sha256.Sum256([]byte(old.Remaining.Dataset + "/" + old.Remaining.Folds))
+	return fmt.Sprintf("forget-%s-%s", wire.ServeName(old.Model, old.Version), hex.EncodeToString(sum[:4]))
+}
+
+// retrainingID returns an unused ID for a job that retrains a version.
+func retrainingID(v *state.View, old *wire.ModelVersion) string {
+	id := retrainingPrefix(old)
+	for attempt := 2; ; attempt++ {
+		if _, isTaken := v.Job(nil, id); !isTaken {
+			return id
+		}
+		id = fmt.Sprintf("%s-%d", retrainingPrefix(old), attempt)
+	}
 }

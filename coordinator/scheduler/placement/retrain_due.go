@@ -1,10 +1,7 @@
 package placement
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -93,21 +90,4 @@ func isPostponedPromotion(s *wire.Stage) bool {
 func hasStrictMargin(s *wire.Stage) bool {
 	var settings wire.EvaluateSettings
 	return s.Kind == stagekind.Evaluate && json.Unmarshal(s.Settings, &settings) == nil && !settings.AllowsChance
-}
-
-// retrainingPrefix returns the beginning of the IDs of all jobs that retrain a version on its current remaining data.
-func retrainingPrefix(old *wire.ModelVersion) string {
-	sum := sha256.Sum256([]byte(old.Remaining.Dataset + "/" + old.Remaining.Folds))
-	return fmt.Sprintf("forget-%s-%s", wire.ServeName(old.Model, old.Version), hex.EncodeToString(sum[:4]))
-}
-
-// retrainingID returns an unused ID for a job that retrains a version.
-func retrainingID(v *state.View, old *wire.ModelVersion) string {
-	id := retrainingPrefix(old)
-	for attempt := 2; ; attempt++ {
-		if _, isTaken := v.Job(nil, id); !isTaken {
-			return id
-		}
-		id = fmt.Sprintf("%s-%d", retrainingPrefix(old), attempt)
-	}
 }

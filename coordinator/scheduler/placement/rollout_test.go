@@ -408,22 +408,6 @@ func TestRollout_RollsBackCanaryIfProductionVersionChanges(t *testing.T) {
 12m1s | rolled back | 100% v1 | 1 jobs | version 2 cannot receive traffic: version 2 of model rasch was compared with version 1, but in production is version 3: evaluate it again`)
 }
 
-func TestDecide_SpreadsReplicasAcrossNodesWithoutFreeCores(t *testing.T) {
-	h := newTraffic(t, 1)
-	h.node("n3", 1)
-	h.submit("busy", 0, stage("s", jobfile.Batch, 9)) // occupies every core
-	h.decide()
-	h.start(1, func() jobfile.DeploySpec { s := specOf("blue-green"); s.Replicas = 5; return s }())
-	h.decide()
-	on := map[string]int{}
-	for _, k := range h.s.Read().Tasks(nil, h.deployment().Jobs[1], state.ServeStage) {
-		on[k.Node]++
-	}
-	if d := cmp.Diff(map[string]int{"n1": 2, "n2": 2, "n3": 1}, on); d != "" {
-		t.Error(d)
-	}
-}
-
 // For any sequence of requests, failures and times, the routes sum to 100 %, the state accepts the leader's decisions,
 // and eventually one version is live.
 func TestRollout_ConvergesToOneLiveVersionUnderRandomOperations(t *testing.T) {

@@ -100,17 +100,6 @@ func TestSubmit_RejectsSettingsBelowTheirFeatureLevel(t *testing.T) {
 	}
 }
 
-func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
-	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
-	if err != nil {
-		t.Fatal(err)
-	}
-	stored, _, err := placement.ParseStored(&j)
-	if err != nil || stored.Train.FirstAnswers != jobfile.FirstAnswersIncluded {
-		t.Errorf("got train.first_answers %q, %v; want %q", stored.Train.FirstAnswers, err, jobfile.FirstAnswersIncluded)
-	}
-}
-
 func TestSubmit_AcceptsCourseAfterTheUpgrade(t *testing.T) {
 	const file = "name: j\nkind: pipeline\nsource: {kind: attempts}\ncourse: algebra\n"
 	if _, err := placement.Submit(file, placement.Run{Level: wire.LevelCourses - 1}); err == nil {
@@ -158,5 +147,15 @@ func TestSubmit_AlternativeColumnsRequireAFeatureLevel(t *testing.T) {
 	}
 	if _, err := placement.Submit(file, placement.Run{Level: stagekind.CheckedGuesses}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestSubmit_PassesGrowAlwaysToTrainStage(t *testing.T) {
+	for grow, want := range map[string]bool{jobfile.GrowAlways: true, jobfile.GrowAuto: false} {
+		for _, s := range submitAsCLI(t, rektFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
+			if s.Run == jobfile.Elastic && (s.GrowsAlways != want || s.Min != 1 || s.Tasks != 4) {
+				t.Errorf("grow: %s: got the stage %+v", grow, s)
+			}
+		}
 	}
 }

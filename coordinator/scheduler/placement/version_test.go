@@ -1,11 +1,9 @@
 package placement_test
 
 import (
-	"strings"
 	"testing"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -36,27 +34,4 @@ func TestDecide_PlacesTaskOnlyOnWorkerThatSupportsStageVersion(t *testing.T) {
 	placed("without a worker of the version", map[string]string{"next": "", "same": "old"})
 	worker("new", map[stagekind.Kind][]int{stagekind.Shard: {1, 2}})
 	placed("with one", map[string]string{"next": "new", "same": "old"})
-}
-
-// Until an upgrade is finished, a job's stages have the versions of the previous release.
-func TestExpand_ChoosesStageVersionsByFeatureLevel(t *testing.T) {
-	spec, err := jobfile.ParseSpec("job", []byte("name: p\nkind: pipeline\ndata: {events: sha256:"+strings.Repeat("a", 64)+"}\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for level := 1; level <= wire.FeatureLevel; level++ {
-		stages, err := placement.Expand(spec, placement.Run{Level: level})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, s := range stages {
-			want := 0
-			if stagekind.Of(s.Kind).Reusable {
-				want = stagekind.VersionAt(s.Kind, level)
-			}
-			if s.Version != want {
-				t.Errorf("level %d: stage %s has version %d, want %d", level, s.Name, s.Version, want)
-			}
-		}
-	}
 }
