@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -12,16 +13,16 @@ import (
 // newLinkedCluster returns a cluster at the newest feature level, with the workers a, b and c.
 func newLinkedCluster(t *testing.T, cores int) *roundTest {
 	t.Helper()
-	c := &roundTest{leveled(t, 1000), map[string]placement.PendingRequest{}, placement.Rounds{}}
+	c := &roundTest{&cluster{schedulertest.Leveled(t, 1000)}, map[string]placement.PendingRequest{}, placement.Rounds{}}
 	for _, id := range []string{"a", "b", "c"} {
-		c.node(id, cores)
+		c.Node(id, cores)
 	}
 	return c
 }
 
 // breakLinks replaces the workers' reports. In "ab ac", the worker a cannot connect to b and c.
 func (c *cluster) breakLinks(links string) {
-	for _, stored := range c.s.Read().Nodes(nil) {
+	for _, stored := range c.Store.Read().Nodes(nil) {
 		n := *stored
 		n.UnreachablePeers = nil
 		for link := range strings.FieldsSeq(links) {
@@ -29,21 +30,21 @@ func (c *cluster) breakLinks(links string) {
 				n.UnreachablePeers = append(n.UnreachablePeers, wire.UnreachablePeer{Node: link[1:], Session: "s"})
 			}
 		}
-		c.must(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+		c.Must(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
 	}
 }
 
 // settleTasks lets the recalled tasks leave until the leader recalls no more, and returns the node of each of a job's tasks.
 func (c *cluster) settleTasks(job string) (nodes string) {
-	c.t.Helper()
-	c.decide()
+	c.T.Helper()
+	c.Decide()
 	for tries := 0; c.leave() > 0; tries++ {
 		if tries > 10 {
-			c.t.Fatal("the leader keeps recalling tasks, want a stable team")
+			c.T.Fatal("the leader keeps recalling tasks, want a stable team")
 		}
-		c.decide()
+		c.Decide()
 	}
-	for _, k := range c.running() {
+	for _, k := range c.Running() {
 		if k.Job == job {
 			nodes += k.Node
 		}
@@ -66,12 +67,12 @@ func TestDecide_PlacesAnElasticStageOnWorkersThatReachEachOther(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newLinkedCluster(t, test.cores)
 			c.breakLinks(test.links)
-			c.submit("j", 0, elastic(test.min, 3))
-			c.decide()
-			c.expect("recalled tasks", 0, c.leave())
-			c.expect("workers", test.want, c.settleTasks("j"))
+			c.Submit("j", 0, elastic(test.min, 3))
+			c.Decide()
+			c.Expect("recalled tasks", 0, c.leave())
+			c.Expect("workers", test.want, c.settleTasks("j"))
 			c.breakLinks("")
-			c.expect("tasks after the repair", 3, len(c.settleTasks("j")))
+			c.Expect("tasks after the repair", 3, len(c.settleTasks("j")))
 		})
 	}
 }
@@ -98,18 +99,18 @@ func TestDecide_RecallsTasksBehindABrokenLink(t *testing.T) {
 				s = dividedStage(stagekind.Extract)
 				s.Name = "train" // the stage whose rounds roundTest forms
 			}
-			c.submit("j", 0, s)
-			c.decide()
+			c.Submit("j", 0, s)
+			c.Decide()
 			if test.extracts {
 				c.storePlan()
 			}
-			c.expect("workers at first", "abc"[:test.max], c.settleTasks("j"))
-			for _, k := range c.running()[:test.members] {
+			c.Expect("workers at first", "abc"[:test.max], c.settleTasks("j"))
+			for _, k := range c.Running()[:test.members] {
 				c.request(k, 0, "")
 			}
-			c.expect("members", test.members, len(c.form().Members))
+			c.Expect("members", test.members, len(c.form().Members))
 			c.breakLinks(test.links)
-			c.expect("workers", test.want, c.settleTasks("j"))
+			c.Expect("workers", test.want, c.settleTasks("j"))
 		})
 	}
 }
@@ -117,16 +118,16 @@ func TestDecide_RecallsTasksBehindABrokenLink(t *testing.T) {
 func TestDecide_DoesNotReserveAnUnreachableWorkerForGrowth(t *testing.T) {
 	c := newLinkedCluster(t, 1)
 	c.breakLinks("ca cb")
-	c.submit("high", 5, elastic(1, 3))
-	c.expect("workers of the first job", "ab", c.settleTasks("high"))
-	c.submit("low", 0, elastic(1, 3))
-	c.expect("workers of the second job", "c", c.settleTasks("low"))
+	c.Submit("high", 5, elastic(1, 3))
+	c.Expect("workers of the first job", "ab", c.settleTasks("high"))
+	c.Submit("low", 0, elastic(1, 3))
+	c.Expect("workers of the second job", "c", c.settleTasks("low"))
 }
 
 func TestJudgeLinks_KeepsAMemberWhosePeerIsRecalled(t *testing.T) {
 	c := startRound(t, 1, 2, 2)
-	oldest := c.running()[0]
-	c.must(wire.CmdRecallTasks, wire.RecallTasks{Tasks: []wire.TokenOf{{Task: oldest.ID, Token: oldest.Token}}, Reason: "cut off"})
+	oldest := c.Running()[0]
+	c.Must(wire.CmdRecallTasks, wire.RecallTasks{Tasks: []wire.TokenOf{{Task: oldest.ID, Token: oldest.Token}}, Reason: "cut off"})
 	c.judge(map[string]wire.Links{"a": {"b": false}, "b": {"a": false}})
-	c.expect("members", []string{"1"}, tasksOf(c.form()))
+	c.Expect("members", []string{"1"}, tasksOf(c.form()))
 }

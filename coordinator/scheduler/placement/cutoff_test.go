@@ -3,18 +3,20 @@ package placement_test
 import (
 	"testing"
 	"time"
+
+	"cohort/coordinator/scheduler/schedulertest"
 )
 
 func TestRollout_StopsThePreviousVersionAtItsCutoff(t *testing.T) {
-	h := newTraffic(t, 1)
-	h.serveNow(1)
-	h.version(2)
-	h.serveNow(2)
-	h.eraseWithin(1, "ada", 20*time.Minute)
+	h := schedulertest.NewTraffic(t, 1)
+	h.ServeNow(1)
+	h.Version(2)
+	h.ServeNow(2)
+	h.EraseWithin(1, "ada", 20*time.Minute)
 	for _, want := range []int{2, 1} {
-		h.now += (9 * time.Minute).Milliseconds()
-		h.roll()
-		if got := len(h.deployment().Jobs); got != want {
+		h.Now += (9 * time.Minute).Milliseconds()
+		h.Roll()
+		if got := len(h.Deployment().Jobs); got != want {
 			t.Errorf("versions with replicas = %d, want %d", got, want)
 		}
 	}

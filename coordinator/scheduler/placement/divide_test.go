@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -19,12 +20,6 @@ const (
 	withRegister = "register: {model: m}\n"
 	withFolds    = "cross_validate: {folds: 2}\n"
 )
-
-// submitPipeline returns the stages of a pipeline that has further keys.
-func submitPipeline(t *testing.T, level int, keys string) []wire.Stage {
-	t.Helper()
-	return submitAsCLI(t, "name: p\nkind: pipeline\nsource: {kind: attempts}\nmodel: {kind: rekt}\n"+keys, level).Stages
-}
 
 // stageNamed returns the zero value if there is no such stage.
 func stageNamed(stages []wire.Stage, name string) wire.Stage {
@@ -59,7 +54,7 @@ func TestSubmit_DividesStagesByLevelAndWorkers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := map[string]int{}
-			for _, s := range submitPipeline(t, c.level, fmt.Sprintf("train: {workers: %d}\n%s", c.workers, c.keys)) {
+			for _, s := range schedulertest.SubmitPipeline(t, c.level, fmt.Sprintf("train: {workers: %d}\n%s", c.workers, c.keys)) {
 				if s.MaxTasks > 0 {
 					got[s.Name] = s.MaxTasks
 				}
@@ -103,7 +98,7 @@ func TestSubmit_FitsBaselineBesideTraining(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			stages := submitPipeline(t, featurelevel.DividedStages, twoWorkers+c.keys)
+			stages := schedulertest.SubmitPipeline(t, featurelevel.DividedStages, twoWorkers+c.keys)
 			baseline := stageNamed(stages, "baseline")
 			if diff := cmp.Diff([]string{c.wantAfter}, baseline.After); diff != "" {
 				t.Errorf("dependencies (-want +got):\n%s", diff)
@@ -154,7 +149,7 @@ func TestSubmit_LeavesBaselineToEvaluation(t *testing.T) {
 		"name is taken":    {level: featurelevel.DividedStages, keys: twoWorkers + ownStage},
 	} {
 		t.Run(name, func(t *testing.T) {
-			stages := submitPipeline(t, c.level, c.keys)
+			stages := schedulertest.SubmitPipeline(t, c.level, c.keys)
 			if stageNamed(stages, "baseline").Kind == stagekind.Baseline {
 				t.Error("got a stage that fits the baseline, want none")
 			}
@@ -169,14 +164,14 @@ func TestSubmit_LeavesBaselineToEvaluation(t *testing.T) {
 }
 
 func TestSubmit_GivesRegisterTheFittedCurriculum(t *testing.T) {
-	stages := submitPipeline(t, featurelevel.DividedStages, twoWorkers+withRegister)
+	stages := schedulertest.SubmitPipeline(t, featurelevel.DividedStages, twoWorkers+withRegister)
 	if got, want := stageNamed(stages, "register").Inputs["curriculum"], "baseline/curriculum"; got != want {
 		t.Errorf("input curriculum = %q, want %q", got, want)
 	}
 }
 
 func TestSubmit_SkipsBaselineWithTraining(t *testing.T) {
-	stages := submitPipeline(t, featurelevel.DividedStages, twoWorkers+withRegister)
+	stages := schedulertest.SubmitPipeline(t, featurelevel.DividedStages, twoWorkers+withRegister)
 	if skipped := stageNamed(stages, "validate").TrainingSkip.Stages; !slices.Contains(skipped, "baseline") {
 		t.Errorf("a run without training skips %v, want the baseline among them", skipped)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -13,9 +14,9 @@ import (
 
 // newTeamCluster returns a cluster with three workers of one core each.
 func newTeamCluster(t *testing.T) *cluster {
-	c := leveled(t, 1000)
+	c := &cluster{schedulertest.Leveled(t, 1000)}
 	for _, id := range []string{"a", "b", "c"} {
-		c.node(id, 1)
+		c.Node(id, 1)
 	}
 	return c
 }
@@ -32,8 +33,8 @@ func dividedStage(kind stagekind.Kind) wire.Stage {
 
 // storePlan stores a plan for the stage of the first running task.
 func (c *cluster) storePlan() {
-	task := c.running()[0]
-	c.must(wire.CmdPutPlan, wire.PutPlan{Task: task.ID, Token: task.Token, Plan: "plan"})
+	task := c.Running()[0]
+	c.Must(wire.CmdPutPlan, wire.PutPlan{Task: task.ID, Token: task.Token, Plan: "plan"})
 }
 
 func TestDecide_GrowsExtractionOnlyAfterItsPlan(t *testing.T) {
@@ -48,13 +49,13 @@ func TestDecide_GrowsExtractionOnlyAfterItsPlan(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTeamCluster(t)
-			c.submit("j", 0, dividedStage(test.kind))
-			c.decide()
+			c.Submit("j", 0, dividedStage(test.kind))
+			c.Decide()
 			if test.hasPlan {
 				c.storePlan()
-				c.decide()
+				c.Decide()
 			}
-			c.expect("running tasks", test.wantTasks, len(c.running()))
+			c.Expect("running tasks", test.wantTasks, len(c.Running()))
 		})
 	}
 }
@@ -66,76 +67,76 @@ func TestDecide_GrowsExtractionOnlyOnWorkersWithoutItsFailures(t *testing.T) {
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			c := newTeamCluster(t)
-			c.submit("j", 0, dividedStage(kind))
-			c.decide()
+			c.Submit("j", 0, dividedStage(kind))
+			c.Decide()
 			c.storePlan()
-			c.decide()
-			task := c.s.Read().TasksOf(nil, "b")[0]
-			c.must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token, Error: "corrupt", Cause: wire.CauseTask})
-			_, c.now = placement.Decide(c.s.Read(), c.now)
-			c.decide()
-			c.expect("workers", want, slices.Sorted(maps.Keys(c.granted("j"))))
+			c.Decide()
+			task := c.Store.Read().TasksOf(nil, "b")[0]
+			c.Must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token, Error: "corrupt", Cause: wire.CauseTask})
+			_, c.Now = placement.Decide(c.Store.Read(), c.Now)
+			c.Decide()
+			c.Expect("workers", want, slices.Sorted(maps.Keys(c.granted("j"))))
 		})
 	}
 }
 
 func TestDecide_DoesNotGrowExtractionThatReadsAllRows(t *testing.T) {
 	c := newTeamCluster(t)
-	c.submit("j", 0, dividedStage(stagekind.Extract))
-	c.decide()
-	task := c.running()[0]
-	c.must(wire.CmdPutPlan, wire.PutPlan{Task: task.ID, Token: task.Token, Plan: "plan", ReadsAll: true})
-	c.decide()
-	c.expect("running tasks", 1, len(c.running()))
+	c.Submit("j", 0, dividedStage(stagekind.Extract))
+	c.Decide()
+	task := c.Running()[0]
+	c.Must(wire.CmdPutPlan, wire.PutPlan{Task: task.ID, Token: task.Token, Plan: "plan", ReadsAll: true})
+	c.Decide()
+	c.Expect("running tasks", 1, len(c.Running()))
 }
 
 func TestDecide_NeverRecallsTheReaderOfASource(t *testing.T) {
 	for name, disturb := range map[string]func(c *cluster){
-		"preemption": func(c *cluster) { c.submit("urgent", 9, elastic(1, 3)) },
+		"preemption": func(c *cluster) { c.Submit("urgent", 9, elastic(1, 3)) },
 		"drain": func(c *cluster) {
-			for _, task := range c.running() {
-				c.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: task.Node, Status: wire.NodeDraining})
+			for _, task := range c.Running() {
+				c.Must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: task.Node, Status: wire.NodeDraining})
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTeamCluster(t)
-			c.submit("j", 0, dividedStage(stagekind.Extract))
-			c.decide()
+			c.Submit("j", 0, dividedStage(stagekind.Extract))
+			c.Decide()
 			c.storePlan()
-			c.decide()
+			c.Decide()
 			disturb(c)
-			c.decide()
+			c.Decide()
 			var recalled []int
-			for _, task := range c.s.Read().Tasks(nil, "j", "extract") {
+			for _, task := range c.Store.Read().Tasks(nil, "j", "extract") {
 				if task.Recalled != "" {
 					recalled = append(recalled, task.Index)
 				}
 			}
-			c.expect("recalled tasks", []int{1, 2}, recalled)
+			c.Expect("recalled tasks", []int{1, 2}, recalled)
 		})
 	}
 }
 
 func TestDecide_PlacesBaselineBeforeTrainingGrows(t *testing.T) {
 	c := newTeamCluster(t)
-	c.submit("j", 0, submitPipeline(t, featurelevel.DividedStages, "train: {workers: 3}\nfeatures: {skip: true}\n")...)
+	c.Submit("j", 0, schedulertest.SubmitPipeline(t, featurelevel.DividedStages, "train: {workers: 3}\nfeatures: {skip: true}\n")...)
 	for range []string{"extract", "validate", "shard"} {
-		c.decide()
-		c.finish()
+		c.Decide()
+		c.Finish()
 	}
 	tasksByStage := func() map[string]int {
 		tasks := map[string]int{}
-		for _, task := range c.running() {
+		for _, task := range c.Running() {
 			tasks[task.Stage]++
 		}
 		return tasks
 	}
-	c.decide()
-	c.expect("at the start", map[string]int{"train": 2, "baseline": 1}, tasksByStage())
+	c.Decide()
+	c.Expect("at the start", map[string]int{"train": 2, "baseline": 1}, tasksByStage())
 
-	task, _ := c.s.Read().Task(nil, "j/baseline/0")
-	c.must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
-	c.decide()
-	c.expect("after the baseline", map[string]int{"train": 3}, tasksByStage())
+	task, _ := c.Store.Read().Task(nil, "j/baseline/0")
+	c.Must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
+	c.Decide()
+	c.Expect("after the baseline", map[string]int{"train": 3}, tasksByStage())
 }

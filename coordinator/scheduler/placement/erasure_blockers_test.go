@@ -8,13 +8,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
 )
 
 func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
 	trainedOn := func(version int, students ...string) wire.LearnedVersion {
-		remaining := &wire.RemainingData{Since: noon, Dataset: strings.Repeat("a", 64)}
-		return wire.LearnedVersion{Model: rasch, Version: version, Remaining: remaining, Students: students}
+		remaining := &wire.RemainingData{Since: schedulertest.Noon, Dataset: strings.Repeat("a", 64)}
+		return wire.LearnedVersion{Model: schedulertest.Rasch, Version: version, Remaining: remaining, Students: students}
 	}
 	dropped := trainedOn(2, "bob")
 	dropped.DropWeights = true
@@ -29,29 +30,29 @@ func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
 		"another erasure":   {[]wire.LearnedVersion{trainedOn(1, "ada"), dropped}, map[int][]string{1: {"ada", "bob"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newTraffic(t, 1)
-			h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 1, Stage: wire.Production})
-			h.version(2)
+			h := schedulertest.NewTraffic(t, 1)
+			h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 1, Stage: wire.Production})
+			h.Version(2)
 			ids := []string{"ada", "bob", "cy"}
 			for _, id := range ids {
-				h.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{{ID: id, Salt: []byte("salt")}}})
+				h.Must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{{ID: id, Salt: []byte("salt")}}})
 			}
-			h.must(wire.CmdErase, wire.Erase{Learned: c.learned, Students: ids})
-			students := h.s.Read().ForgottenStudents(nil)
-			h.must(wire.CmdPutErasures, wire.PutErasures{Erasures: []wire.StudentErasure{{Student: "cy", Erased: students[2].Erased}}})
+			h.Must(wire.CmdErase, wire.Erase{Learned: c.learned, Students: ids})
+			students := h.Store.Read().ForgottenStudents(nil)
+			h.Must(wire.CmdPutErasures, wire.PutErasures{Erasures: []wire.StudentErasure{{Student: "cy", Erased: students[2].Erased}}})
 
 			got := map[int][]string{}
 			var blocked []string
-			for _, b := range placement.BlockingVersions(h.s.Read()) {
+			for _, b := range placement.BlockingVersions(h.Store.Read()) {
 				got[b.Version] = b.Records
 				blocked = append(blocked, b.Records...)
 			}
 			if d := cmp.Diff(c.want, got); d != "" {
 				t.Errorf("blocked records (-want +got):\n%s", d)
 			}
-			due := placement.DueErasures(h.s.Read(), len(students))
+			due := placement.DueErasures(h.Store.Read(), len(students))
 			for k, s := range students[:2] {
-				_, missing := placement.LearnedModels(h.s.Read(), s)
+				_, missing := placement.LearnedModels(h.Store.Read(), s)
 				waits := len(missing) > 0
 				if slices.Contains(blocked, s.ID) != waits {
 					t.Errorf("got the blocked records %v, but the certificate of %s waits for %q", blocked, s.ID, missing)
@@ -59,7 +60,7 @@ func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
 				if isDue := slices.Contains(due, s); isDue == waits {
 					t.Errorf("the certificate of %s is due: %t, want %t", s.ID, isDue, !waits)
 				}
-				if reasons := placement.BlockingReasons(h.s.Read(), students[k:k+1]); len(reasons) != len(missing) {
+				if reasons := placement.BlockingReasons(h.Store.Read(), students[k:k+1]); len(reasons) != len(missing) {
 					t.Errorf("reasons for %s = %q, want one for each of %q", s.ID, reasons, missing)
 				}
 			}

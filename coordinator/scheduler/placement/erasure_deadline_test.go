@@ -6,22 +6,10 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
-
-// eraseWithin erases a student of a version, with a deadline after the given period. A period of 0 means no deadline.
-func (h *traffic) eraseWithin(version int, student string, period time.Duration) {
-	h.t.Helper()
-	record := wire.ForgottenStudent{ID: student, Salt: []byte("salt")}
-	if period != 0 {
-		record.Deadline = h.now + period.Milliseconds()
-	}
-	h.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{record}})
-	students := []string{student}
-	learned := wire.LearnedVersion{Model: rasch, Version: version, Remaining: &wire.RemainingData{Since: h.now}, Students: students}
-	h.must(wire.CmdErase, wire.Erase{Learned: []wire.LearnedVersion{learned}, Students: students})
-}
 
 func TestDueRetrainings_FollowsTheEarliestDeadline(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -34,20 +22,20 @@ func TestDueRetrainings_FollowsTheEarliestDeadline(t *testing.T) {
 		"canary":           {second: 200 * time.Hour, isCanary: true, cutoff: 86*time.Hour - time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := newTraffic(t, 1)
-			h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 1, Stage: wire.Production})
+			h := schedulertest.NewTraffic(t, 1)
+			h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 1, Stage: wire.Production})
 			if c.isCanary {
-				h.start(1, jobfile.DeploySpec{Replicas: 1, Strategy: "canary", Canary: []int{10, 50}, Hold: "1h"})
-				h.startReplica(1)
-				h.roll()
+				h.Start(1, jobfile.DeploySpec{Replicas: 1, Strategy: "canary", Canary: []int{10, 50}, Hold: "1h"})
+				h.StartReplica(1)
+				h.Roll()
 			}
-			h.eraseWithin(1, "ada", 100*time.Hour)
-			h.eraseWithin(1, "bob", c.second)
-			cutoff := h.now + c.cutoff.Milliseconds()
-			if got := len(placement.DueRetrainings(h.s.Read(), cutoff)); got != 1 {
+			h.EraseWithin(1, "ada", 100*time.Hour)
+			h.EraseWithin(1, "bob", c.second)
+			cutoff := h.Now + c.cutoff.Milliseconds()
+			if got := len(placement.DueRetrainings(h.Store.Read(), cutoff)); got != 1 {
 				t.Errorf("retrainings at the cutoff = %d, want 1", got)
 			}
-			if got := len(placement.DueRetrainings(h.s.Read(), cutoff-1000)); c.cutoff > 0 && got != 0 {
+			if got := len(placement.DueRetrainings(h.Store.Read(), cutoff-1000)); c.cutoff > 0 && got != 0 {
 				t.Errorf("retrainings before the cutoff = %d, want 0", got)
 			}
 		})
@@ -55,16 +43,16 @@ func TestDueRetrainings_FollowsTheEarliestDeadline(t *testing.T) {
 }
 
 func TestKeepsWeights_WaitsForReadersAfterTheCutoff(t *testing.T) {
-	h := newTraffic(t, 1)
-	h.eraseWithin(1, "ada", time.Hour)
-	version, _ := h.s.Read().Version(nil, rasch, 1)
+	h := schedulertest.NewTraffic(t, 1)
+	h.EraseWithin(1, "ada", time.Hour)
+	version, _ := h.Store.Read().Version(nil, schedulertest.Rasch, 1)
 	inputs := map[string]string{"weights": version.Weights}
-	h.submit("reader", 0, wire.Stage{Name: "read", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1, Inputs: inputs})
-	if !placement.KeepsWeights(h.s.Read(), version, version.Remaining.Deadline) {
+	h.Submit("reader", 0, wire.Stage{Name: "read", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1, Inputs: inputs})
+	if !placement.KeepsWeights(h.Store.Read(), version, version.Remaining.Deadline) {
 		t.Error("KeepsWeights = false during the job, want true")
 	}
-	h.finishes("reader", "read", wire.TaskResult{})
-	if placement.KeepsWeights(h.s.Read(), version, version.Remaining.Deadline) {
+	h.Finishes("reader", "read", wire.TaskResult{})
+	if placement.KeepsWeights(h.Store.Read(), version, version.Remaining.Deadline) {
 		t.Error("KeepsWeights = true after the job, want false")
 	}
 }
@@ -74,12 +62,12 @@ func TestDueErasures_IgnoresOtherStudentsIfEitherHasADeadline(t *testing.T) {
 		own, other time.Duration
 		want       int
 	}{{want: 0}, {own: time.Hour, want: 1}, {other: time.Hour, want: 1}} {
-		h := newTraffic(t, 2)
-		h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 2, Stage: wire.Production})
-		h.eraseWithin(1, "ada", c.own)
-		h.eraseWithin(2, "bob", c.other)
-		h.must(wire.CmdErase, wire.Erase{Learned: []wire.LearnedVersion{{Model: rasch, Version: 1, DropWeights: true}}})
-		if got := len(placement.DueErasures(h.s.Read(), 9)); got != c.want {
+		h := schedulertest.NewTraffic(t, 2)
+		h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 2, Stage: wire.Production})
+		h.EraseWithin(1, "ada", c.own)
+		h.EraseWithin(2, "bob", c.other)
+		h.Must(wire.CmdErase, wire.Erase{Learned: []wire.LearnedVersion{{Model: schedulertest.Rasch, Version: 1, DropWeights: true}}})
+		if got := len(placement.DueErasures(h.Store.Read(), 9)); got != c.want {
 			t.Errorf("%+v: due certificates = %d, want %d", c, got, c.want)
 		}
 	}

@@ -8,30 +8,31 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // A retraining has the stages of the original job file, with the settings that the version was trained with.
 func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
-	h := learned(t)
-	spec, err := jobfile.ParseSpec("job.yaml", []byte(strings.Replace(weekly, "sha256:forgotten", "events.csv", 1)))
+	h := schedulertest.Learned(t)
+	spec, err := jobfile.ParseSpec("job.yaml", []byte(strings.Replace(schedulertest.Weekly, "sha256:forgotten", "events.csv", 1)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := wire.ModelManifest{
-		Model: rasch, Extraction: "positions", Features: "features", Window: 200, Spec: spec.Model, Train: spec.Train, Split: wire.Split{Test: 0.2, Valid: 0.2, Seed: 1},
+		Model: schedulertest.Rasch, Extraction: "positions", Features: "features", Window: 200, Spec: spec.Model, Train: spec.Train, Split: wire.Split{Test: 0.2, Valid: 0.2, Seed: 1},
 	}
 	m.Spec.Hidden, m.Train.LR, m.Train.Workers = 77, 0.5, jobfile.Workers{}
-	h.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "weekly", Kind: "pipeline", Spec: weekly, At: noon}, Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}}})
-	old, _ := h.s.Read().Version(nil, rasch, 1)
+	h.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "weekly", Kind: "pipeline", Spec: schedulertest.Weekly, At: schedulertest.Noon}, Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}}})
+	old, _ := h.Store.Read().Version(nil, schedulertest.Rasch, 1)
 	v := *old
 	v.Job = "weekly"
-	c, err := placement.Retrain(h.s.Read(), &v, m)
+	c, err := placement.Retrain(h.Store.Read(), &v, m)
 	if err != nil {
 		t.Fatal(err)
 	}
-	golden(t, "retrain.txt", listed(c.Stages))
+	schedulertest.Golden(t, "retrain.txt", listed(c.Stages))
 	var set wire.EvaluateSettings
 	k := slices.IndexFunc(c.Stages, func(s wire.Stage) bool { return s.Name == "evaluate" })
 	if err := json.Unmarshal(c.Stages[k].Settings, &set); err != nil || set.Margin != wire.ForgettingMargin || !set.AllowsChance || set.Gates.Improvement != 0 || set.Quality != wire.QualityPassed {

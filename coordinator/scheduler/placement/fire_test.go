@@ -11,31 +11,32 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
-// leveled returns a cluster whose feature level allows schedules.
-func leveled(t rapid.TB, now int64) *cluster {
-	c := newCluster(t)
-	c.now = now
-	c.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-	return c
-}
+const (
+	hour = schedulertest.Hour
+	day  = schedulertest.Day
+	noon = schedulertest.Noon
+)
+
+func leveled(t rapid.TB, now int64) *cluster { return &cluster{schedulertest.Leveled(t, now)} }
 
 // due applies the decisions of Due until there are no more. It fails the test if they never stop.
 func (c *cluster) due() (next int64) {
-	c.t.Helper()
+	c.T.Helper()
 	for range 1000 {
-		decisions, next := placement.Due(c.s.Read(), c.now)
+		decisions, next := placement.Due(c.Store.Read(), c.Now)
 		if len(decisions) == 0 {
 			return next
 		}
 		for _, d := range decisions {
-			c.must(d.Number, d.Body)
+			c.Must(d.Number, d.Body)
 		}
 	}
-	c.t.Fatal("the schedules do not come to rest")
+	c.T.Fatal("the schedules do not come to rest")
 	return 0
 }
 
@@ -51,11 +52,9 @@ func (c *cluster) history(name string) string {
 
 // done stops the job of a scheduled run.
 func (c *cluster) done(id string) {
-	c.t.Helper()
-	c.must(wire.CmdStopJob, wire.StopJob{Job: id, Reason: "for the test"})
+	c.T.Helper()
+	c.Must(wire.CmdStopJob, wire.StopJob{Job: id, Reason: "for the test"})
 }
-
-const noon = int64(1_790_000_000_000/day)*day + 12*hour
 
 // hourly returns a cluster with an hourly schedule that was stored at 12:00.
 func hourly(t rapid.TB, catchup, overlap string) *cluster {
@@ -81,12 +80,12 @@ func TestSchedule_AppliesCatchupPolicyToMissedRuns(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := hourly(t, c.catchup, "skip")
-			k.now += c.minutes * 60_000
+			k.Now += c.minutes * 60_000
 			next := k.due()
 			if d := cmp.Diff(c.want, k.history("s")); d != "" {
 				t.Error(d)
 			}
-			if want := (k.now/hour + 1) * hour; next != want || k.schedule("s").Next != want {
+			if want := (k.Now/hour + 1) * hour; next != want || k.schedule("s").Next != want {
 				t.Errorf("next is %d and %d, want %d", next, k.schedule("s").Next, want)
 			}
 		})
@@ -96,21 +95,21 @@ func TestSchedule_AppliesCatchupPolicyToMissedRuns(t *testing.T) {
 func TestSchedule_RecoversFromLongOutageInFewCommands(t *testing.T) {
 	c := leveled(t, noon)
 	c.put("s", jobfile.ScheduleSpec{Cron: "* * * * *", Catchup: "last"})
-	c.now += 30*day + 90_000
-	before := c.index
+	c.Now += 30*day + 90_000
+	before := c.Index
 	c.due()
 	s := c.schedule("s")
-	if took := c.index - before; took > 50 {
+	if took := c.Index - before; took > 50 {
 		t.Errorf("%d commands for 43,200 firings", took)
 	}
-	if len(s.Runs) != wire.KeepFirings || s.Runs[len(s.Runs)-1].State != wire.FiringStarted || s.Next <= c.now {
-		t.Errorf("%d firings are kept, next %d at %d: %+v", len(s.Runs), s.Next, c.now, s.Runs[len(s.Runs)-1])
+	if len(s.Runs) != wire.KeepFirings || s.Runs[len(s.Runs)-1].State != wire.FiringStarted || s.Next <= c.Now {
+		t.Errorf("%d firings are kept, next %d at %d: %+v", len(s.Runs), s.Next, c.Now, s.Runs[len(s.Runs)-1])
 	}
 	all := leveled(t, noon)
 	all.put("s", jobfile.ScheduleSpec{Cron: "*/5 * * * *", Catchup: "all"})
-	all.now += 10*hour + 180_000
+	all.Now += 10*hour + 180_000
 	runs := 0
-	for all.due(); len(all.schedule("s").Waiting) > 0 || all.schedule("s").Next <= all.now; all.due() {
+	for all.due(); len(all.schedule("s").Waiting) > 0 || all.schedule("s").Next <= all.Now; all.due() {
 		if n := len(all.schedule("s").Waiting); n > wire.KeepFirings {
 			t.Fatalf("%d firings wait", n)
 		}
@@ -141,7 +140,7 @@ func TestSchedule_AppliesOverlapPolicy(t *testing.T) {
 			k := hourly(t, "last", c.overlap)
 			var got []string
 			for range 3 {
-				k.now += hour
+				k.Now += hour
 				k.due()
 				got = append(got, k.history("s"))
 			}
@@ -152,7 +151,7 @@ func TestSchedule_AppliesOverlapPolicy(t *testing.T) {
 			if d := cmp.Diff([]string{"1300Z cron started", c.at14, c.at15, c.after}, got); d != "" {
 				t.Error(d)
 			}
-			if j, _ := k.s.Read().Job(nil, "s-"+cron.Stamp(noon+hour)); c.overlap == "stop" && !strings.Contains(j.Reason, "overlap: stop") {
+			if j, _ := k.Store.Read().Job(nil, "s-"+cron.Stamp(noon+hour)); c.overlap == "stop" && !strings.Contains(j.Reason, "overlap: stop") {
 				t.Errorf("the first run: %+v", j)
 			}
 		})
@@ -167,7 +166,7 @@ func TestSchedule_CatchupRunsWaitUnderEveryOverlapPolicy(t *testing.T) {
 	} {
 		c := hourly(t, "all", overlap)
 		for _, after := range []int64{3 * hour, hour, hour} {
-			c.now += after
+			c.Now += after
 			c.due()
 		}
 		if d := cmp.Diff(want, c.history("s")); d != "" {
@@ -179,7 +178,7 @@ func TestSchedule_CatchupRunsWaitUnderEveryOverlapPolicy(t *testing.T) {
 func TestSchedule_StartsOnlyNewestOfTwoOverdueRuns(t *testing.T) {
 	c := leveled(t, noon)
 	c.put("s", jobfile.ScheduleSpec{Cron: "* * * * *", Catchup: "none"})
-	c.now += 120_000
+	c.Now += 120_000
 	c.due()
 	if d := cmp.Diff("1201Z cron missed, 1202Z cron started", c.history("s")); d != "" {
 		t.Error(d)
@@ -188,11 +187,11 @@ func TestSchedule_StartsOnlyNewestOfTwoOverdueRuns(t *testing.T) {
 
 func TestSchedule_StartsNoScheduledRunsWhilePaused(t *testing.T) {
 	c := hourly(t, "all", "queue")
-	c.now += 3 * hour
+	c.Now += 3 * hour
 	c.due() // the 13:00 run starts; the 14:00 and 15:00 runs wait
-	c.must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: true})
+	c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: true})
 	c.done(c.schedule("s").Run)
-	c.now += 5 * hour
+	c.Now += 5 * hour
 	if next := c.due(); next != 0 {
 		t.Errorf("a paused schedule wakes the leader at %d", next)
 	}
@@ -200,7 +199,7 @@ func TestSchedule_StartsNoScheduledRunsWhilePaused(t *testing.T) {
 	if d := cmp.Diff(want, c.history("s")); d != "" {
 		t.Error(d)
 	}
-	c.must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Next: c.now + hour})
+	c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Next: c.Now + hour})
 	c.due()
 	if d := cmp.Diff("1300Z catchup started, 1400Z catchup started, 1500Z catchup waiting", c.history("s")); d != "" {
 		t.Error(d)
@@ -210,22 +209,22 @@ func TestSchedule_StartsNoScheduledRunsWhilePaused(t *testing.T) {
 func TestSchedule_WarnsOnceAboutLateRun(t *testing.T) {
 	c := leveled(t, noon)
 	c.put("s", jobfile.ScheduleSpec{Cron: "0 13 * * *", FinishBy: "90m"})
-	c.now += hour
+	c.Now += hour
 	if next := c.due(); next != noon+hour+90*60_000 {
 		t.Errorf("next is %d", next-noon)
 	}
 	id := c.schedule("s").Run
-	c.now += 90*60_000 - 1
+	c.Now += 90*60_000 - 1
 	c.due()
-	if j, _ := c.s.Read().Job(nil, id); j.Warning != "" {
+	if j, _ := c.Store.Read().Job(nil, id); j.Warning != "" {
 		t.Errorf("too early: %s", j.Warning)
 	}
-	c.now++
+	c.Now++
 	c.due()
-	if j, _ := c.s.Read().Job(nil, id); !strings.Contains(j.Warning, "90m") || j.Status.Final() {
+	if j, _ := c.Store.Read().Job(nil, id); !strings.Contains(j.Warning, "90m") || j.Status.Final() {
 		t.Errorf("got %+v", j)
 	}
-	if decisions, next := placement.Due(c.s.Read(), c.now+hour); len(decisions) != 0 || next != noon+hour+day {
+	if decisions, next := placement.Due(c.Store.Read(), c.Now+hour); len(decisions) != 0 || next != noon+hour+day {
 		t.Errorf("again: %v, next %d", decisions, next)
 	}
 }
@@ -233,8 +232,8 @@ func TestSchedule_WarnsOnceAboutLateRun(t *testing.T) {
 func TestSchedule_SkipsRunWithInvalidJobFileAndRecordsError(t *testing.T) {
 	c := leveled(t, noon)
 	when := jobfile.ScheduleSpec{Cron: "0 * * * *"}.Filled()
-	c.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{Name: "s", Kind: "graph", Spec: "name: s\nkind: nonsense\n", When: when, Next: noon + hour}})
-	c.now += hour
+	c.Must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{Name: "s", Kind: "graph", Spec: "name: s\nkind: nonsense\n", When: when, Next: noon + hour}})
+	c.Now += hour
 	c.due()
 	f := c.schedule("s").Runs[0]
 	if f.State != wire.FiringSkipped || !strings.Contains(f.Reason, "nonsense") || f.Job != "" {
@@ -244,9 +243,9 @@ func TestSchedule_SkipsRunWithInvalidJobFileAndRecordsError(t *testing.T) {
 
 func TestSchedule_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 	c := newCluster(t)
-	c.now = noon
+	c.Now = noon
 	c.put("s", jobfile.ScheduleSpec{Cron: "0 * * * *"})
-	if d, next := placement.Due(c.s.Read(), noon+2*hour); len(d) != 0 || next != 0 {
+	if d, next := placement.Due(c.Store.Read(), noon+2*hour); len(d) != 0 || next != 0 {
 		t.Errorf("at level 1: %v, %d", d, next)
 	}
 }
@@ -255,7 +254,7 @@ func TestSchedule_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 func backfilled(t rapid.TB, parallel int, halt bool) *cluster {
 	c := hourly(t, "last", "skip")
 	s := c.schedule("s")
-	c.must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
+	c.Must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
 		Schedule: "s", Kind: s.Kind, Priority: -50, Spec: s.Spec, Cron: s.When.Cron, Zone: s.When.Zone,
 		From: noon - 11*hour, To: noon, Parallel: parallel, StopOnFailure: halt, Total: 11, Next: noon - 11*hour,
 	}})
@@ -263,36 +262,36 @@ func backfilled(t rapid.TB, parallel int, halt bool) *cluster {
 }
 
 func (c *cluster) backfill() *wire.Backfill {
-	c.t.Helper()
-	b, ok := c.s.Read().Backfill(nil, "s-b1")
+	c.T.Helper()
+	b, ok := c.Store.Read().Backfill(nil, "s-b1")
 	if !ok {
-		c.t.Fatal("no backfill s-b1")
+		c.T.Fatal("no backfill s-b1")
 	}
 	return b
 }
 
 // work assigns the pending tasks, and then completes all running tasks.
 func (c *cluster) work() {
-	c.decide()
-	c.finish()
+	c.Decide()
+	c.Finish()
 }
 
 func TestBackfill_CompletesAllRunsWithinParallelLimit(t *testing.T) {
 	c := backfilled(t, 3, false)
-	c.node("a", 8)
+	c.Node("a", 8)
 	peak := 0
 	for range 50 {
 		c.due()
-		c.decide()
-		peak = max(peak, len(c.running()))
-		c.finish()
+		c.Decide()
+		peak = max(peak, len(c.Running()))
+		c.Finish()
 	}
 	if b := c.backfill(); b.Status != wire.Done || b.Done != 11 || b.Next != 0 || len(b.Active) != 0 || b.Ended == 0 || peak != 3 {
 		t.Errorf("%d at a time, %+v", peak, b)
 	}
 	for k := range int64(11) {
 		at := noon - (11-k)*hour
-		if j, ok := c.s.Read().Job(nil, "s-b1-"+cron.Stamp(at)); !ok || j.At != at || j.Schedule != "s" || j.Priority != -50 {
+		if j, ok := c.Store.Read().Job(nil, "s-b1-"+cron.Stamp(at)); !ok || j.At != at || j.Schedule != "s" || j.Priority != -50 {
 			t.Errorf("run %d: %+v", k, j)
 		}
 	}
@@ -301,7 +300,7 @@ func TestBackfill_CompletesAllRunsWithinParallelLimit(t *testing.T) {
 func TestBackfill_StopsOnFailedRunOnlyIfConfigured(t *testing.T) {
 	for _, halt := range []bool{false, true} {
 		c := backfilled(t, 2, halt)
-		c.node("a", 8)
+		c.Node("a", 8)
 		c.due()
 		c.done(c.backfill().Active[0]) // a stopped run counts as failed
 		for range 50 {
@@ -322,18 +321,18 @@ func TestBackfill_StoppingItStopsActiveRuns(t *testing.T) {
 	c := backfilled(t, 2, false)
 	c.due()
 	active := c.backfill().Active
-	c.must(wire.CmdStopBackfill, wire.StopBackfill{ID: "s-b1", Reason: "enough"})
+	c.Must(wire.CmdStopBackfill, wire.StopBackfill{ID: "s-b1", Reason: "enough"})
 	c.due()
 	b := c.backfill()
 	if b.Status != wire.Stopped || b.Failed != 2 || b.Started != 2 || len(active) != 2 {
 		t.Errorf("got %+v", b)
 	}
 	for _, id := range active {
-		if j, _ := c.s.Read().Job(nil, id); j.Status != wire.Stopped || !strings.Contains(j.Reason, "enough") {
+		if j, _ := c.Store.Read().Job(nil, id); j.Status != wire.Stopped || !strings.Contains(j.Reason, "enough") {
 			t.Errorf("got %+v", j)
 		}
 	}
-	if out := c.apply(wire.CmdStopBackfill, wire.StopBackfill{ID: "s-b1"}); out.Code != wire.CodeConflict {
+	if out := c.Apply(wire.CmdStopBackfill, wire.StopBackfill{ID: "s-b1"}); out.Code != wire.CodeConflict {
 		t.Errorf("again: %+v", out)
 	}
 }
@@ -342,23 +341,23 @@ func TestBackfill_StoppingItStopsActiveRuns(t *testing.T) {
 // priority.
 func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 	c := backfilled(t, 2, false)
-	c.node("a", 1)
-	c.node("b", 1)
+	c.Node("a", 1)
+	c.Node("b", 1)
 	c.due()
-	c.decide()
-	c.submit("live", 0, stage("gang", jobfile.Gang, 2))
+	c.Decide()
+	c.Submit("live", 0, schedulertest.Stage("gang", jobfile.Gang, 2))
 	c.due()
-	c.decide()
-	if got := placement.FindBlockingJob(c.s.Read(), c.backfill()); got == nil || got.ID != "live" {
+	c.Decide()
+	if got := placement.FindBlockingJob(c.Store.Read(), c.backfill()); got == nil || got.ID != "live" {
 		t.Errorf("held back by %v", got)
 	}
 	// The two runs finish one after the other. No new run may take the node that the first run frees.
-	for k, task := range c.running() {
-		c.apply(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
+	for k, task := range c.Running() {
+		c.Apply(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
 		c.due()
-		c.decide()
-		if n := len(c.running()); k == 0 && n != 1 || k == 1 && (n != 2 || c.running()[0].Job != "live") {
-			t.Fatalf("after %d runs have ended: %v", k+1, c.running())
+		c.Decide()
+		if n := len(c.Running()); k == 0 && n != 1 || k == 1 && (n != 2 || c.Running()[0].Job != "live") {
+			t.Fatalf("after %d runs have ended: %v", k+1, c.Running())
 		}
 	}
 	for range 30 {
@@ -375,7 +374,7 @@ func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := leveled(t, noon)
-		c.node("a", 3)
+		c.Node("a", 3)
 		draw := func(label string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label) }
 		put := func() {
 			c.put("s", jobfile.ScheduleSpec{
@@ -391,30 +390,30 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 			s := c.schedule("s")
 			switch draw("do", "wait", "wait", "wait", "work", "work", "pause", "trigger", "put", "backfill", "stop") {
 			case "wait":
-				c.now += rapid.SampledFrom([]int64{1000, 59_000, 600_000, hour, 7 * hour, 30 * hour}).Draw(t, "for")
+				c.Now += rapid.SampledFrom([]int64{1000, 59_000, 600_000, hour, 7 * hour, 30 * hour}).Draw(t, "for")
 			case "work":
 				c.work()
 			case "pause":
 				line, _ := s.When.Line()
-				c.must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.now, s.Last))}[s.Paused]})
+				c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.Now, s.Last))}[s.Paused]})
 			case "trigger":
-				q := wire.TriggerSchedule{Schedule: "s", At: c.now}
-				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.now, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel})
-				c.apply(wire.CmdTriggerSchedule, q)
+				q := wire.TriggerSchedule{Schedule: "s", At: c.Now}
+				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.Now, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel})
+				c.Apply(wire.CmdTriggerSchedule, q)
 			case "put":
 				put()
 			case "backfill":
 				line, _ := s.When.Line()
-				times := line.Between(c.now-5*hour, c.now, 100)
+				times := line.Between(c.Now-5*hour, c.Now, 100)
 				if len(times) == 0 {
 					continue
 				}
-				c.must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
-					Schedule: "s", Kind: s.Kind, Spec: s.Spec, Cron: s.When.Cron, Zone: s.When.Zone, To: c.now, Total: len(times), Next: times[0],
+				c.Must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
+					Schedule: "s", Kind: s.Kind, Spec: s.Spec, Cron: s.When.Cron, Zone: s.When.Zone, To: c.Now, Total: len(times), Next: times[0],
 					Parallel: rapid.IntRange(1, 3).Draw(t, "parallel"), Priority: -50, StopOnFailure: rapid.Bool().Draw(t, "halt"),
 				}})
 			case "stop":
-				for _, j := range c.s.Read().OpenJobs() {
+				for _, j := range c.Store.Read().OpenJobs() {
 					if rapid.Bool().Draw(t, "this") {
 						c.done(j.ID)
 					}
@@ -428,11 +427,11 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 		for busy := true; busy; {
 			c.due()
 			c.work()
-			decisions, _ := placement.Due(c.s.Read(), c.now)
-			busy = len(decisions)+len(c.s.Read().OpenJobs()) > 0
+			decisions, _ := placement.Due(c.Store.Read(), c.Now)
+			busy = len(decisions)+len(c.Store.Read().OpenJobs()) > 0
 		}
 		c.promise(settled)
-		for _, b := range c.s.Read().Backfills(nil, "s") {
+		for _, b := range c.Store.Read().Backfills(nil, "s") {
 			if !b.Status.Final() || b.Done+b.Failed+len(b.Active) != b.Started || b.Status == wire.Done && b.Done != b.Total {
 				t.Fatalf("a backfill is left: %+v", b)
 			}
@@ -441,29 +440,29 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 }
 
 func (c *cluster) promise(settled map[string]int64) {
-	c.t.Helper()
+	c.T.Helper()
 	s := c.schedule("s")
 	live := 0
-	for _, j := range c.s.Read().OpenJobs() {
+	for _, j := range c.Store.Read().OpenJobs() {
 		if !strings.Contains(j.ID, "-b") {
 			live++
 		}
 	}
-	if live > 1 || len(s.Waiting) > wire.KeepFirings || !s.Paused && s.Next <= c.now && len(s.Waiting) < wire.KeepFirings {
-		c.t.Fatalf("%d live runs, %d wait, next %d at %d", live, len(s.Waiting), s.Next, c.now)
+	if live > 1 || len(s.Waiting) > wire.KeepFirings || !s.Paused && s.Next <= c.Now && len(s.Waiting) < wire.KeepFirings {
+		c.T.Fatalf("%d live runs, %d wait, next %d at %d", live, len(s.Waiting), s.Next, c.Now)
 	}
 	here := map[string]bool{}
 	for _, f := range s.Runs {
 		key := fmt.Sprint(f.By == wire.ByTrigger, f.At)
 		if old, ok := settled[key]; here[key] || ok && old != f.Settled {
-			c.t.Fatalf("%+v is settled twice", f)
+			c.T.Fatalf("%+v is settled twice", f)
 		}
 		here[key], settled[key] = true, f.Settled
 	}
 }
 
 func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
-	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
+	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ func (c *cluster) nodeWithCapabilities(id string, capabilities ...float64) {
 		n.Resources.GPUs[k] = 100
 		n.GPUs = append(n.GPUs, wire.GPU{Name: "card", Capability: capability})
 	}
-	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+	c.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
 }
 
 // trainingStage returns the training stage of a job file with these overrides, ready to run.
@@ -54,22 +54,22 @@ func TestDecide_GrantsOnlyGPUsThatCanRunTheTask(t *testing.T) {
 		"bf16 on the CPU needs nothing": {"train={precision: bf16, gpu: none}", []float64{8}, [2]int{0, 0}},
 	} {
 		c := newCluster(t)
-		c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 		c.nodeWithCapabilities("w", tc.capabilities...)
-		c.submit("j", 0, trainingStage(t, tc.set))
-		c.decide()
-		c.expect(name, tc.want, c.gpus("j"))
+		c.Submit("j", 0, trainingStage(t, tc.set))
+		c.Decide()
+		c.Expect(name, tc.want, c.gpus("j"))
 	}
 }
 
 func TestJobView_ReportsMissingGPUCapability(t *testing.T) {
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.nodeWithCapabilities("ampere", 8, 8.6)
-	c.submit("j", 0, trainingStage(t, "train.precision=bf16"))
-	c.decide()
-	j, _ := c.s.Read().Job(nil, "j")
-	view := state.JobView(c.s.Read(), nil, j, state.AllStages)
+	c.Submit("j", 0, trainingStage(t, "train.precision=bf16"))
+	c.Decide()
+	j, _ := c.Store.Read().Job(nil, "j")
+	view := state.JobView(c.Store.Read(), nil, j, state.AllStages)
 	for _, reason := range []string{view.Reason, view.Stages[0].Reason} {
 		for _, want := range []string{"9.0", "bf16", "ampere", "8.6"} {
 			if !strings.Contains(reason, want) {
@@ -78,15 +78,15 @@ func TestJobView_ReportsMissingGPUCapability(t *testing.T) {
 		}
 	}
 	c.nodeWithCapabilities("hopper", 9)
-	c.decide()
-	c.expect("the new worker's GPU", [2]int{100, 0}, c.gpus("j"))
+	c.Decide()
+	c.Expect("the new worker's GPU", [2]int{100, 0}, c.gpus("j"))
 }
 
 func TestRegisterNode_OmitsGPUCapabilityBeforeUpgrade(t *testing.T) {
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelSafeguards - 1})
+	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelSafeguards - 1})
 	c.nodeWithCapabilities("w", 8)
-	if n, _ := c.s.Read().Node(nil, "w"); n.GPUs[0].Capability != 0 {
+	if n, _ := c.Store.Read().Node(nil, "w"); n.GPUs[0].Capability != 0 {
 		t.Errorf("got capability %v, want none", n.GPUs[0].Capability)
 	}
 }

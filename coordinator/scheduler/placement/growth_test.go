@@ -24,32 +24,32 @@ func newGrowthTest(t *testing.T, minTasks, workers int, step func(float64) (floa
 // settle lets the stage train until the leader changes nothing, and returns the sizes of its rounds and its limit.
 func (c *growthTest) settle() (sizes []int, limit int) {
 	for range 20 {
-		c.decide()
-		for _, k := range c.running() {
+		c.Decide()
+		for _, k := range c.Running() {
 			if k.Recalled == "" && c.round().Rank(k.ID) < 0 {
 				c.request(k, 0, "")
 			}
 		}
 		r := c.form()
 		c.leave()
-		c.decide()
+		c.Decide()
 		total, compute := c.step(float64(len(r.Members)))
 		pace := wire.Pace{Round: r.Number, StepNS: int64(1e6 * total), ComputeNS: int64(1e6 * compute)}
 		for _, m := range r.Members {
 			pace.Shares = append(pace.Shares, c.share(m.Node))
 		}
 		sizes = append(sizes, len(r.Members))
-		decisions := placement.LimitGrowth(c.s.Read(), map[[2]string]wire.Pace{{"j", "train"}: pace}, c.requests, c.growth, c.now)
+		decisions := placement.LimitGrowth(c.Store.Read(), map[[2]string]wire.Pace{{"j", "train"}: pace}, c.requests, c.growth, c.Now)
 		if len(decisions) == 0 {
-			c.expect("running tasks", len(r.Members), len(c.running()))
-			s, _ := c.s.Read().Stage(nil, "j", "train")
+			c.Expect("running tasks", len(r.Members), len(c.Running()))
+			s, _ := c.Store.Read().Stage(nil, "j", "train")
 			return sizes, s.Limit
 		}
-		if out := c.apply(decisions[0].Number, decisions[0].Body); out.Code != wire.OK {
-			c.t.Fatalf("a decision was refused: %s", out.Error)
+		if out := c.Apply(decisions[0].Number, decisions[0].Body); out.Code != wire.OK {
+			c.T.Fatalf("a decision was refused: %s", out.Error)
 		}
 	}
-	c.t.Fatalf("the stage does not settle: %v", sizes)
+	c.T.Fatalf("the stage does not settle: %v", sizes)
 	return nil, 0
 }
 
@@ -75,8 +75,8 @@ func TestLimitGrowth_SettlesOnTheFastestSize(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			g := newGrowthTest(t, c.minTasks, 64, c.step)
 			sizes, limit := g.settle()
-			g.expect("sizes", c.sizes, sizes)
-			g.expect("limit", c.limit, limit)
+			g.Expect("sizes", c.sizes, sizes)
+			g.Expect("limit", c.limit, limit)
 		})
 	}
 }
@@ -85,7 +85,7 @@ func TestLimitGrowth_KeepsTheFastestWorkers(t *testing.T) {
 	c := newGrowthTest(t, 1, 4, stepOf(3, 50, 1))
 	c.share = func(node string) int { return map[string]int{"c": 700}[node] + 75 }
 	c.settle()
-	c.expect("workers", map[string]int{"c": 1}, c.granted("j"))
+	c.Expect("workers", map[string]int{"c": 1}, c.granted("j"))
 }
 
 func TestLimitGrowth_RemeasuresAfterMeasurementsExpire(t *testing.T) {
@@ -93,24 +93,24 @@ func TestLimitGrowth_RemeasuresAfterMeasurementsExpire(t *testing.T) {
 	c.settle()
 	c.step = stepOf(30, 1, 0)
 	_, limit := c.settle()
-	c.expect("limit soon after the network has recovered", 1, limit)
-	c.now += 11 * 60_000
+	c.Expect("limit soon after the network has recovered", 1, limit)
+	c.Now += 11 * 60_000
 	sizes, limit := c.settle()
-	c.expect("sizes later", []int{1, 2, 4, 8, 12}, sizes)
-	c.expect("limit later", 0, limit)
+	c.Expect("sizes later", []int{1, 2, 4, 8, 12}, sizes)
+	c.Expect("limit later", 0, limit)
 }
 
 // Two members that cannot reach each other would never complete a step.
 func TestLimitGrowth_LiftsTheLimitDuringAPartition(t *testing.T) {
 	c := newGrowthTest(t, 2, 8, stepOf(3, 50, 1))
 	c.settle()
-	members := c.running()
+	members := c.Running()
 	c.request(members[0], 0, members[1].ID)
-	for _, d := range placement.LimitGrowth(c.s.Read(), nil, c.requests, c.growth, c.now) {
-		c.apply(d.Number, d.Body)
+	for _, d := range placement.LimitGrowth(c.Store.Read(), nil, c.requests, c.growth, c.Now) {
+		c.Apply(d.Number, d.Body)
 	}
-	c.decide()
-	c.expect("tasks before and during the partition", []int{2, 8}, []int{len(members), len(c.running())})
+	c.Decide()
+	c.Expect("tasks before and during the partition", []int{2, 8}, []int{len(members), len(c.Running())})
 }
 
 func TestLimitGrowth_TriesFewerGPUsEvenIfComputeBound(t *testing.T) {
@@ -122,14 +122,14 @@ func TestLimitGrowth_TriesFewerGPUsEvenIfComputeBound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &roundTest{newCluster(t), map[string]placement.PendingRequest{}, placement.Rounds{}}
 			for k := range 8 {
-				r.gpuNode(string(rune('a'+k)), 2, 1)
+				r.GPUNode(string(rune('a'+k)), 2, 1)
 			}
 			s := elastic(c.minTasks, 8)
 			s.GPU = c.gpu
-			r.submit("j", 0, s)
+			r.Submit("j", 0, s)
 			g := &growthTest{r, placement.Growth{}, step, func(string) int { return 1 }}
 			sizes, _ := g.settle()
-			g.expect("sizes", c.sizes, sizes)
+			g.Expect("sizes", c.sizes, sizes)
 		})
 	}
 }

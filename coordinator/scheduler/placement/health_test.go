@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
 )
 
@@ -15,24 +16,24 @@ func fasterVersion(baseline int) *wire.LatencyComparison {
 }
 
 // newTrial returns a cluster in which version 2 has just received traffic from version 1.
-func newTrial(t *testing.T, strategy string) *traffic {
+func newTrial(t *testing.T, strategy string) *schedulertest.Traffic {
 	t.Helper()
-	h := newTraffic(t, 1)
-	h.start(1, specOf(strategy))
-	h.pass(5 * time.Second)
-	h.version(2)
-	h.start(2, specOf(strategy))
-	h.pass(5 * time.Second)
+	h := schedulertest.NewTraffic(t, 1)
+	h.Start(1, schedulertest.SpecOf(strategy))
+	h.Pass(5 * time.Second)
+	h.Version(2)
+	h.Start(2, schedulertest.SpecOf(strategy))
+	h.Pass(5 * time.Second)
 	return h
 }
 
 // setReplicasReady makes all replicas of a version ready or unready.
-func (h *traffic) setReplicasReady(version int, isReady bool) {
-	h.stuck[version] = !isReady
-	for _, k := range h.s.Read().Tasks(nil, h.deployment().Jobs[version], state.ServeStage) {
-		h.must(wire.CmdTaskReady, wire.TaskReady{Task: k.ID, Token: k.Token})
+func setReplicasReady(h *schedulertest.Traffic, version int, isReady bool) {
+	h.Stuck[version] = !isReady
+	for _, k := range h.Store.Read().Tasks(nil, h.Deployment().Jobs[version], state.ServeStage) {
+		h.Must(wire.CmdTaskReady, wire.TaskReady{Task: k.ID, Token: k.Token})
 	}
-	h.ready()
+	h.Ready()
 }
 
 func TestRollout_RollsBackSlowVersionOnlyIfPreviousIsFaster(t *testing.T) {
@@ -50,18 +51,18 @@ func TestRollout_RollsBackSlowVersionOnlyIfPreviousIsFaster(t *testing.T) {
 		for _, strategy := range []string{"canary", "blue-green"} {
 			t.Run(c.name+"/"+strategy, func(t *testing.T) {
 				h := newTrial(t, strategy)
-				h.live[1] = healthy(1) // other requests, so it is no evidence
-				h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: c.comparison}
-				h.pass(11 * time.Minute) // both canary steps
+				h.Live[1] = healthy(1) // other requests, so it is no evidence
+				h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: c.comparison}
+				h.Pass(11 * time.Minute) // both canary steps
 
 				wantVersion := 2
 				if c.wantRollback {
 					wantVersion = 1
 				}
-				if d := h.deployment(); d.Share(wantVersion) != 100 {
+				if d := h.Deployment(); d.Share(wantVersion) != 100 {
 					t.Errorf("routes = %v (%s), want all traffic on version %d", d.Routes, d.Reason, wantVersion)
 				}
-				m, _ := h.s.Read().Model(nil, rasch)
+				m, _ := h.Store.Read().Model(nil, schedulertest.Rasch)
 				isBlocked := len(m.Rollbacks) > 0
 				if isBlocked != c.wantRollback {
 					t.Errorf("blocked = %t, want %t", isBlocked, c.wantRollback)
@@ -75,13 +76,13 @@ func TestRollout_AppliesLatencyThresholdAloneIfPreviousHasNoReplica(t *testing.T
 	for _, strategy := range []string{"canary", "blue-green"} {
 		t.Run(strategy, func(t *testing.T) {
 			h := newTrial(t, strategy)
-			h.setReplicasReady(1, false)
-			h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
-			h.pass(time.Minute)
-			h.setReplicasReady(1, true)
-			h.pass(5 * time.Second)
+			setReplicasReady(h, 1, false)
+			h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
+			h.Pass(time.Minute)
+			setReplicasReady(h, 1, true)
+			h.Pass(5 * time.Second)
 
-			d := h.deployment()
+			d := h.Deployment()
 			if d.Share(1) != 100 {
 				t.Errorf("routes = %v, want all traffic on version 1", d.Routes)
 			}
@@ -94,23 +95,23 @@ func TestRollout_AppliesLatencyThresholdAloneIfPreviousHasNoReplica(t *testing.T
 
 func TestRollout_ComparesLatencyAgainAfterBriefLossOfReplicas(t *testing.T) {
 	h := newTrial(t, "blue-green")
-	h.setReplicasReady(1, false)
-	h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
-	h.pass(20 * time.Second)
-	h.setReplicasReady(1, true)
-	h.pass(time.Minute)
-	if d := h.deployment(); d.Share(2) != 100 {
+	setReplicasReady(h, 1, false)
+	h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
+	h.Pass(20 * time.Second)
+	setReplicasReady(h, 1, true)
+	h.Pass(time.Minute)
+	if d := h.Deployment(); d.Share(2) != 100 {
 		t.Errorf("routes = %v (%s), want all traffic on version 2", d.Routes, d.Reason)
 	}
 }
 
 func TestRollout_ForgetsThatPreviousWasFasterEarlier(t *testing.T) {
 	h := newTrial(t, "blue-green")
-	h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: fasterVersion(1)}
-	h.pass(20 * time.Second)
-	h.live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
-	h.pass(time.Minute)
-	if d := h.deployment(); d.Share(2) != 100 {
+	h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: fasterVersion(1)}
+	h.Pass(20 * time.Second)
+	h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300}
+	h.Pass(time.Minute)
+	if d := h.Deployment(); d.Share(2) != 100 {
 		t.Errorf("routes = %v (%s), want all traffic on version 2", d.Routes, d.Reason)
 	}
 }

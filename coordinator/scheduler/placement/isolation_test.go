@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -36,7 +37,7 @@ func newCrashWard(t *testing.T, layout string) *crashWard {
 func (w *crashWard) restart(workers ...string) {
 	group := ""
 	if len(workers) > 1 {
-		group = fmt.Sprint("group", w.index)
+		group = fmt.Sprint("group", w.Index)
 	} else if w.isSlow {
 		w.lose(workers[0])
 	}
@@ -55,7 +56,7 @@ func (w *crashWard) crashLarge() (crashes int) {
 		isLarge := func(k *wire.Task) bool {
 			return strings.HasPrefix(k.Stage, "large") && slices.Contains(workers, k.Node)
 		}
-		if slices.ContainsFunc(w.running(), isLarge) {
+		if slices.ContainsFunc(w.Running(), isLarge) {
 			w.restart(workers...)
 			crashes++
 		}
@@ -70,7 +71,7 @@ func (w *crashWard) settle() (total int) {
 		crashes := w.crashLarge()
 		total += crashes
 		if crashes == 0 {
-			w.finish()
+			w.Finish()
 			w.pass(60_000)
 		}
 	}
@@ -78,16 +79,16 @@ func (w *crashWard) settle() (total int) {
 }
 
 func (w *ward) wantJob(id string, want wire.Status) *wire.Job {
-	w.t.Helper()
-	j, _ := w.s.Read().Job(nil, id)
+	w.T.Helper()
+	j, _ := w.Store.Read().Job(nil, id)
 	if j.Status != want {
-		w.t.Fatalf("job %s: got %s (%s), want %s", id, j.Status, j.Reason, want)
+		w.T.Fatalf("job %s: got %s (%s), want %s", id, j.Status, j.Reason, want)
 	}
 	return j
 }
 
 func elasticTraining(name string, minimum int) wire.Stage {
-	s := stage(name, jobfile.Elastic, 3)
+	s := schedulertest.Stage(name, jobfile.Elastic, 3)
 	s.Kind = stagekind.Train
 	s.Min = minimum
 	return s
@@ -95,12 +96,12 @@ func elasticTraining(name string, minimum int) wire.Stage {
 
 func stageShapes(name string) map[string][]wire.Stage {
 	return map[string][]wire.Stage{
-		"task":     {stage(name, jobfile.Batch, 1)},
-		"tasks":    {stage(name, jobfile.Batch, 6)},
-		"gang":     {stage(name, jobfile.Gang, 2)},
+		"task":     {schedulertest.Stage(name, jobfile.Batch, 1)},
+		"tasks":    {schedulertest.Stage(name, jobfile.Batch, 6)},
+		"gang":     {schedulertest.Stage(name, jobfile.Gang, 2)},
 		"elastic":  {elasticTraining(name, 1)},
 		"minimum":  {elasticTraining(name, 2)},
-		"parallel": {stage(name+"1", jobfile.Batch, 1), stage(name+"2", jobfile.Batch, 1)},
+		"parallel": {schedulertest.Stage(name+"1", jobfile.Batch, 1), schedulertest.Stage(name+"2", jobfile.Batch, 1)},
 	}
 }
 
@@ -126,10 +127,10 @@ func TestCrashLimit_FailsOnlyTheLargeJob(t *testing.T) {
 
 func checkOnlyLargeJobFails(t *testing.T, w *crashWard, large, sound []wire.Stage) {
 	t.Helper()
-	w.submit("replicas", 0, wire.Stage{Name: "serve", Kind: stagekind.Serve, Run: jobfile.Service, Tasks: 2})
-	w.submit("earlier", 0, sound...)
-	w.submit("large", 0, large...)
-	w.submit("later", 0, sound...)
+	w.Submit("replicas", 0, wire.Stage{Name: "serve", Kind: stagekind.Serve, Run: jobfile.Service, Tasks: 2})
+	w.Submit("earlier", 0, sound...)
+	w.Submit("large", 0, large...)
+	w.Submit("later", 0, sound...)
 	w.pass(1)
 	if got, limit := w.settle(), 6*len(w.processes)*len(large); got > limit {
 		t.Errorf("got %d crashes, want at most %d", got, limit)
@@ -139,7 +140,7 @@ func checkOnlyLargeJobFails(t *testing.T, w *crashWard, large, sound []wire.Stag
 	}
 	w.wantJob("earlier", wire.Done)
 	w.wantJob("later", wire.Done)
-	if got := len(w.running()); got != 2 {
+	if got := len(w.Running()); got != 2 {
 		t.Errorf("got %d running replicas, want 2", got)
 	}
 }
@@ -147,15 +148,15 @@ func checkOnlyLargeJobFails(t *testing.T, w *crashWard, large, sound []wire.Stag
 func TestCrashLimit_FailsOnlyTheLargeTrial(t *testing.T) {
 	t.Parallel()
 	w := newCrashWard(t, "a")
-	stages := []wire.Stage{stage("study", jobfile.Batch, 1), stage("large", jobfile.Gang, 1), stage("sound", jobfile.Gang, 1)}
+	stages := []wire.Stage{schedulertest.Stage("study", jobfile.Batch, 1), schedulertest.Stage("large", jobfile.Gang, 1), schedulertest.Stage("sound", jobfile.Gang, 1)}
 	stages[0].Fan = true
 	stages[1].Of = "study"
 	stages[2].Of = "study"
-	w.submit("tune", 0, stages...)
+	w.Submit("tune", 0, stages...)
 	w.settle()
 	w.wantJob("tune", wire.Running)
 	for name, want := range map[string]wire.Status{"large": wire.Failed, "sound": wire.Done} {
-		if s, _ := w.s.Read().Stage(nil, "tune", name); s.Status != want {
+		if s, _ := w.Store.Read().Stage(nil, "tune", name); s.Status != want {
 			t.Errorf("trial %s: got %s, want %s", name, s.Status, want)
 		}
 	}
@@ -177,15 +178,15 @@ func TestCrashLimit_IgnoresLostMachinesAndCrashesWithProgress(t *testing.T) {
 			w.registerAgain(k.Node, func(n *wire.Node) { n.Session += "+" })
 		},
 		"drains": func(w *ward, k *wire.Task, _ int) {
-			w.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: k.Node, Status: wire.NodeDraining})
+			w.Apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: k.Node, Status: wire.NodeDraining})
 			w.crash(k.Node)
 		},
 		"checkpoints": func(w *ward, k *wire.Task, count int) {
-			w.apply(wire.CmdPutCheckpoint, wire.PutCheckpoint{Task: k.ID, Token: k.Token, Checkpoint: wire.Checkpoint{Step: count}})
+			w.Apply(wire.CmdPutCheckpoint, wire.PutCheckpoint{Task: k.ID, Token: k.Token, Checkpoint: wire.Checkpoint{Step: count}})
 			w.crash(k.Node)
 		},
 		"epochs": func(w *ward, k *wire.Task, count int) {
-			w.apply(wire.CmdPutEpochs, wire.PutEpochs{Task: k.ID, Token: k.Token, Epochs: []wire.EpochMetrics{{Epoch: count}}})
+			w.Apply(wire.CmdPutEpochs, wire.PutEpochs{Task: k.ID, Token: k.Token, Epochs: []wire.EpochMetrics{{Epoch: count}}})
 			w.crash(k.Node)
 		},
 	} {
@@ -193,7 +194,7 @@ func TestCrashLimit_IgnoresLostMachinesAndCrashesWithProgress(t *testing.T) {
 			w := newWard(t, featurelevel.CrashLimits, "a")
 			job := w.run(elasticTraining("train", 1))
 			for count := range 20 {
-				incident(w, w.running()[0], count+1)
+				incident(w, w.Running()[0], count+1)
 				w.pass(1)
 				w.wantJob(job, wire.Running)
 			}
@@ -204,10 +205,10 @@ func TestCrashLimit_IgnoresLostMachinesAndCrashesWithProgress(t *testing.T) {
 func TestCrashLimit_StartsOverWhenATaskSucceeds(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, featurelevel.CrashLimits, "a")
-	job := w.run(stage("many", jobfile.Batch, 10))
+	job := w.run(schedulertest.Stage("many", jobfile.Batch, 10))
 	for range 10 {
 		w.crash("a")
-		w.finish()
+		w.Finish()
 		w.pass(1)
 	}
 	w.wantJob(job, wire.Done)
@@ -216,7 +217,7 @@ func TestCrashLimit_StartsOverWhenATaskSucceeds(t *testing.T) {
 func TestCrashLimit_CountsOneIncidentOnce(t *testing.T) {
 	t.Parallel()
 	w := newCrashWard(t, "a b c d e f")
-	job := w.run(stage("many", jobfile.Batch, 24))
+	job := w.run(schedulertest.Stage("many", jobfile.Batch, 24))
 	for _, workers := range w.processes {
 		w.restart(workers...)
 	}
@@ -240,12 +241,12 @@ func TestCrashLimit_MovesAJobOffASickWorker(t *testing.T) {
 	for shape, stages := range stageShapes("sound") {
 		t.Run(shape, func(t *testing.T) {
 			w := newCrashWard(t, "healthy")
-			w.run(stage("busy", jobfile.Batch, 4))
-			w.submit("sound", 0, stages...)
+			w.run(schedulertest.Stage("busy", jobfile.Batch, 4))
+			w.Submit("sound", 0, stages...)
 			for range 20 {
 				w.restart("sick")
 			}
-			if reason := w.s.Read().Waiting("sound")[0].Reason; !strings.Contains(reason, "sick") {
+			if reason := w.Store.Read().Waiting("sound")[0].Reason; !strings.Contains(reason, "sick") {
 				t.Errorf("got the reason %q, want a mention of the sick worker", reason)
 			}
 			w.settle()
@@ -258,7 +259,7 @@ func TestCrashLimit_DoesNotWaitForAWorkerThatIsTooSmall(t *testing.T) {
 	t.Parallel()
 	w := newCrashWard(t, "a")
 	w.start("small", nil)
-	s := stage("large", jobfile.Batch, 1)
+	s := schedulertest.Stage("large", jobfile.Batch, 1)
 	s.Resources.Cores = 2
 	job := w.run(s)
 	w.settle()
@@ -268,13 +269,13 @@ func TestCrashLimit_DoesNotWaitForAWorkerThatIsTooSmall(t *testing.T) {
 func TestCrashLimit_StartsOverAfterARetry(t *testing.T) {
 	t.Parallel()
 	w := newCrashWard(t, "a")
-	job := w.run(stage("large", jobfile.Batch, 1))
+	job := w.run(schedulertest.Stage("large", jobfile.Batch, 1))
 	for range 2 {
 		if got := w.settle(); got != 4 {
 			t.Errorf("got %d crashes, want 4", got)
 		}
 		w.wantJob(job, wire.Failed)
-		w.apply(wire.CmdRetryJob, wire.RetryJob{Job: job})
+		w.Apply(wire.CmdRetryJob, wire.RetryJob{Job: job})
 	}
 }
 
@@ -287,7 +288,7 @@ func TestCrashLimit_StoresNothingBelowItsFeatureLevel(t *testing.T) {
 	}
 	w.registerAgain("a", func(n *wire.Node) { n.CleanStart = true })
 	w.wantJob(job, wire.Running)
-	s, _ := w.s.Read().Stage(nil, job, "only")
+	s, _ := w.Store.Read().Stage(nil, job, "only")
 	if n := w.worker("a"); s.Interruptions != nil || n.Group != "" || n.CleanStart {
 		t.Errorf("got %+v and %+v, want none of the new fields", s.Interruptions, n)
 	}
@@ -298,13 +299,13 @@ func TestDecide_ReservesAWorkerForAnIsolatedStage(t *testing.T) {
 	w := newCrashWard(t, "a")
 	isolated := w.run(single())
 	w.restart("a")
-	w.submit("urgent", 1, single())
+	w.Submit("urgent", 1, single())
 	w.restart("a") // isolates the first job, which now waits for the urgent job
 	later := w.run(single())
 	w.wantJob(later, wire.Pending)
-	w.finish()
+	w.Finish()
 	w.pass(1)
-	if tasks := w.running(); len(tasks) != 1 || tasks[0].Job != isolated {
+	if tasks := w.Running(); len(tasks) != 1 || tasks[0].Job != isolated {
 		t.Errorf("got %d running tasks, want only the task of %s", len(tasks), isolated)
 	}
 }
@@ -315,9 +316,9 @@ func TestDecide_PreemptsAnIsolatedStage(t *testing.T) {
 	w.run(elasticTraining("train", 1))
 	w.restart("a")
 	w.restart("a")
-	w.submit("urgent", 1, single())
+	w.Submit("urgent", 1, single())
 	w.pass(1)
-	if tasks := w.running(); len(tasks) != 1 || tasks[0].Recalled == "" {
+	if tasks := w.Running(); len(tasks) != 1 || tasks[0].Recalled == "" {
 		t.Errorf("got %d running tasks, want only the recalled task", len(tasks))
 	}
 }

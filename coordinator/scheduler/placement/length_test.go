@@ -8,28 +8,11 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
-
-// submitAsCLI submits a job file with its defaults written out, as the CLI does.
-func submitAsCLI(t *testing.T, file string, level int) placement.Submission {
-	t.Helper()
-	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := spec.Text()
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := placement.Submit(text, placement.Run{Level: level})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
 
 func TestSubmit_UsesAutoLengthOnlyIfEpochsAreUnset(t *testing.T) {
 	const level = stagekind.ReliablePredictions
@@ -45,7 +28,7 @@ func TestSubmit_UsesAutoLengthOnlyIfEpochsAreUnset(t *testing.T) {
 		{"{length: fixed}", level, 6},
 		{"{schedule: constant}", level, 200},
 	} {
-		s := submitAsCLI(t, rektFile+"train: "+c.train, c.level)
+		s := schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile+"train: "+c.train, c.level)
 		stored, _, err := placement.ParseStored(&wire.Job{Spec: s.Text})
 		if err != nil {
 			t.Fatal(err)
@@ -61,32 +44,32 @@ func TestSubmit_UsesAutoLengthOnlyIfEpochsAreUnset(t *testing.T) {
 
 func TestSubmit_UsesAdaptiveLengthOnlyForNewJobs(t *testing.T) {
 	const level = featurelevel.AdaptiveLength
-	earlier := submitAsCLI(t, rektFile, level-1)
+	earlier := schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile, level-1)
 	got := []string{
 		earlier.Spec.Train.Length,
-		submitAsCLI(t, earlier.Text, level).Spec.Train.Length,
-		submitAsCLI(t, rektFile, level).Spec.Train.Length,
+		schedulertest.SubmitAsCLI(t, earlier.Text, level).Spec.Train.Length,
+		schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile, level).Spec.Train.Length,
 	}
 	if want := []string{jobfile.LengthAuto, jobfile.LengthAuto, jobfile.LengthAdaptive}; !slices.Equal(got, want) {
 		t.Errorf("got %v for an earlier job, that job submitted again and a new job, want %v", got, want)
 	}
-	if _, err := placement.Submit(rektFile+"train: {length: adaptive}", placement.Run{Level: level - 1}); err == nil {
+	if _, err := placement.Submit(schedulertest.ReKTFile+"train: {length: adaptive}", placement.Run{Level: level - 1}); err == nil {
 		t.Error("got no error for train.length: adaptive during an upgrade")
 	}
 }
 
 func TestSubmit_UsesScaledLengthOnlyForNewJobs(t *testing.T) {
 	const level = featurelevel.ScaledLength
-	earlier := submitAsCLI(t, rektFile, level-1)
+	earlier := schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile, level-1)
 	got := []string{
 		earlier.Spec.Train.Length,
-		submitAsCLI(t, earlier.Text, level).Spec.Train.Length,
-		submitAsCLI(t, rektFile, level).Spec.Train.Length,
+		schedulertest.SubmitAsCLI(t, earlier.Text, level).Spec.Train.Length,
+		schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile, level).Spec.Train.Length,
 	}
 	if want := []string{jobfile.LengthAdaptive, jobfile.LengthAdaptive, jobfile.LengthScaled}; !slices.Equal(got, want) {
 		t.Errorf("got %v for an earlier job, that job submitted again and a new job, want %v", got, want)
 	}
-	if _, err := placement.Submit(rektFile+"train: {length: scaled}", placement.Run{Level: level - 1}); err == nil {
+	if _, err := placement.Submit(schedulertest.ReKTFile+"train: {length: scaled}", placement.Run{Level: level - 1}); err == nil {
 		t.Error("got no error for train.length: scaled during an upgrade")
 	}
 }
@@ -94,7 +77,7 @@ func TestSubmit_UsesScaledLengthOnlyForNewJobs(t *testing.T) {
 // A worker of an earlier release would take an unknown value of train.length for a fixed length, and train other weights.
 func TestSubmit_KeepsScaledLengthFromEarlierWorkers(t *testing.T) {
 	const level = featurelevel.ScaledLength
-	stages := submitAsCLI(t, rektFile, level).Stages
+	stages := schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile, level).Stages
 	train := slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Kind == stagekind.Train })
 	earlier := wire.Node{Stages: map[stagekind.Kind][]int{stagekind.Train: {stagekind.VersionAt(stagekind.Train, level-1)}}}
 	if earlier.Runs(&stages[train]) {
@@ -103,7 +86,7 @@ func TestSubmit_KeepsScaledLengthFromEarlierWorkers(t *testing.T) {
 }
 
 func TestSubmit_KeepsDefaultOfSixEpochsForOlderJobs(t *testing.T) {
-	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
+	stored, _, err := placement.ParseStored(&wire.Job{Spec: schedulertest.ReKTFile})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +94,7 @@ func TestSubmit_KeepsDefaultOfSixEpochsForOlderJobs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again := submitAsCLI(t, text, wire.FeatureLevel).Spec
+	again := schedulertest.SubmitAsCLI(t, text, wire.FeatureLevel).Spec
 	if a, b := stored.Train.MaxEpochs(), again.Train.MaxEpochs(); a != 6 || b != 6 {
 		t.Errorf("got at most %d epochs as stored and %d when submitted again, want 6", a, b)
 	}
@@ -119,10 +102,10 @@ func TestSubmit_KeepsDefaultOfSixEpochsForOlderJobs(t *testing.T) {
 
 func TestSubmit_RejectsConflictingTrainLengthSettings(t *testing.T) {
 	for _, file := range []string{
-		rektFile + "train: {length: auto, epochs: 6}",
-		rektFile + "train: {length: auto, schedule: cosine}",
-		rektFile + "train: {length: long}",
-		strings.Replace(rektFile, "rekt", "dkt", 1) + "train: {length: auto}",
+		schedulertest.ReKTFile + "train: {length: auto, epochs: 6}",
+		schedulertest.ReKTFile + "train: {length: auto, schedule: cosine}",
+		schedulertest.ReKTFile + "train: {length: long}",
+		strings.Replace(schedulertest.ReKTFile, "rekt", "dkt", 1) + "train: {length: auto}",
 	} {
 		_, err := placement.Submit(file, placement.Run{Level: stagekind.ReliablePredictions})
 		if err == nil || !strings.Contains(err.Error(), "train.length") {
@@ -132,9 +115,9 @@ func TestSubmit_RejectsConflictingTrainLengthSettings(t *testing.T) {
 }
 
 func TestSubmit_OnlyFinalTrainingChoosesNumberOfEpochs(t *testing.T) {
-	file := rektFile + "cross_validate: {folds: 2}\ntune: {trials: 2, space: {train.lr: {values: [0.01, 0.02]}}}\n"
+	file := schedulertest.ReKTFile + "cross_validate: {folds: 2}\ntune: {trials: 2, space: {train.lr: {values: [0.01, 0.02]}}}\n"
 	stages := map[string]wire.Stage{}
-	for _, s := range submitAsCLI(t, file, stagekind.ReliablePredictions).Stages {
+	for _, s := range schedulertest.SubmitAsCLI(t, file, stagekind.ReliablePredictions).Stages {
 		stages[s.Name] = s
 	}
 	var search wire.TuneSettings

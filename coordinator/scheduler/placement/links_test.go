@@ -12,9 +12,9 @@ import (
 func startRound(t *testing.T, minTasks, maxTasks, members int) *roundTest {
 	t.Helper()
 	c := newRoundTest(t, minTasks, maxTasks)
-	c.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-	c.node("spare", 1)
-	for _, k := range c.running()[:members] {
+	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.Node("spare", 1)
+	for _, k := range c.Running()[:members] {
 		c.request(k, 0, "")
 	}
 	c.form()
@@ -24,14 +24,14 @@ func startRound(t *testing.T, minTasks, maxTasks, members int) *roundTest {
 // judge applies the decisions of JudgeLinks for the checks by node, and returns the suspended nodes.
 func (c *roundTest) judge(byNode map[string]wire.Links) string {
 	checks := map[wire.TokenOf]wire.Links{}
-	for _, k := range c.running() {
+	for _, k := range c.Running() {
 		if links, ok := byNode[k.Node]; ok {
 			checks[wire.TokenOf{Task: k.ID, Token: k.Token}] = links
 		}
 	}
 	var suspended []string
-	for _, d := range placement.JudgeLinks(c.s.Read(), checks, c.memory, c.now) {
-		c.must(d.Number, d.Body)
+	for _, d := range placement.JudgeLinks(c.Store.Read(), checks, c.memory, c.Now) {
+		c.Must(d.Number, d.Body)
 		suspended = append(suspended, d.Body.(wire.SuspendNode).Node)
 	}
 	return strings.Join(suspended, " ")
@@ -57,9 +57,9 @@ func TestJudgeLinks_IdentifiesFaultyWorkerFromLinkChecks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := startRound(t, tc.min, 3, tc.members)
 			before := c.round().Number
-			c.expect("suspended workers", tc.suspended, c.judge(tc.checks))
+			c.Expect("suspended workers", tc.suspended, c.judge(tc.checks))
 			r := c.form()
-			c.expect("members", tc.next, strings.Join(tasksOf(r), " "))
+			c.Expect("members", tc.next, strings.Join(tasksOf(r), " "))
 			if r.Number != before && r.Orderly {
 				t.Error("the next round waits for a step over the failed link")
 			}
@@ -69,21 +69,21 @@ func TestJudgeLinks_IdentifiesFaultyWorkerFromLinkChecks(t *testing.T) {
 
 func TestFormRounds_AddsWitnessesToTwoWorkerRound(t *testing.T) {
 	c := startRound(t, 2, 2, 2)
-	c.expect("two workers", []wire.Witness{{Node: "spare"}}, c.round().Witnesses)
+	c.Expect("two workers", []wire.Witness{{Node: "spare"}}, c.round().Witnesses)
 	c = startRound(t, 2, 3, 3)
-	c.expect("three workers", 0, len(c.round().Witnesses))
+	c.Expect("three workers", 0, len(c.round().Witnesses))
 }
 
 func TestFormRounds_ExcludesPartitionedMemberEvenIfItReportsFirst(t *testing.T) {
 	for _, minTasks := range []int{1, 2} {
 		for cut := range 3 {
 			c := startRound(t, minTasks, 3, 3)
-			all := c.running()
+			all := c.Running()
 			for range 2 {
 				number := c.round().Number
 				c.request(all[cut], 0, all[(cut+1)%3].ID)
-				c.expect("round after the first report", number, c.form().Number)
-				c.now += 3000
+				c.Expect("round after the first report", number, c.form().Number)
+				c.Now += 3000
 				for _, k := range all {
 					c.request(k, 0, all[cut].ID)
 				}
@@ -98,7 +98,7 @@ func TestFormRounds_ExcludesPartitionedMemberEvenIfItReportsFirst(t *testing.T) 
 
 func TestFormRounds_KeepsRetryingAtMinimumSize(t *testing.T) {
 	c := startRound(t, 2, 2, 2)
-	all := c.running()
+	all := c.Running()
 	for try := range 5 {
 		number := c.round().Number
 		c.request(all[0], 0, all[1].ID)

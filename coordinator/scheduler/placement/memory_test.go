@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -14,39 +15,39 @@ import (
 
 // sized adds a worker with 8 cores and the given memory in GB.
 func (c *cluster) sized(id string, gb int64) {
-	c.t.Helper()
-	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+	c.T.Helper()
+	c.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
 		ID: id, Session: "s", Stages: stagekind.Versions(), Resources: wire.Resources{Cores: 8, MemoryMB: gb << 10},
 	}})
 }
 
 // dataset registers a dataset with the given number of events.
 func (c *cluster) dataset(id string, events int64) {
-	c.t.Helper()
-	c.node("importer", 1)
-	c.submit("import-"+id, 0, stage("import", jobfile.Batch, 1))
-	c.decide()
-	for _, k := range c.running() {
-		c.apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Dataset: &wire.Dataset{ID: id, Events: events, Skills: 100}})
+	c.T.Helper()
+	c.Node("importer", 1)
+	c.Submit("import-"+id, 0, schedulertest.Stage("import", jobfile.Batch, 1))
+	c.Decide()
+	for _, k := range c.Running() {
+		c.Apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Dataset: &wire.Dataset{ID: id, Events: events, Skills: 100}})
 	}
-	c.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "importer", Status: wire.NodeDown})
+	c.Apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "importer", Status: wire.NodeDown})
 }
 
 // train submits a training job for a dataset.
 func (c *cluster) train(job, dataset string) {
-	c.t.Helper()
+	c.T.Helper()
 	spec := jobfile.DefaultSpec()
 	spec.Name, spec.Kind, spec.Data.Events, spec.Train.Workers = job, "train", "dataset:"+dataset, jobfile.Workers{Min: 1, Max: 1}
-	stages, err := placement.Expand(spec, placement.Run{Level: c.s.Read().Level()})
+	stages, err := placement.Expand(spec, placement.Run{Level: c.Store.Read().Level()})
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
-	c.submit(job, 0, stages...)
+	c.Submit(job, 0, stages...)
 }
 
 // where lists the running tasks with their nodes.
 func (c *cluster) where() (all []string) {
-	for _, k := range c.running() {
+	for _, k := range c.Running() {
 		all = append(all, k.ID+" on "+k.Node)
 	}
 	slices.Sort(all)
@@ -54,15 +55,15 @@ func (c *cluster) where() (all []string) {
 }
 
 func (c *cluster) runs(when string, want ...string) {
-	c.t.Helper()
-	c.decide()
+	c.T.Helper()
+	c.Decide()
 	if got := c.where(); !slices.Equal(got, want) {
-		c.t.Errorf("%s: %v run, want %v", when, got, want)
+		c.T.Errorf("%s: %v run, want %v", when, got, want)
 	}
 }
 
 func (c *cluster) reason(job string) string {
-	v := c.s.Read()
+	v := c.Store.Read()
 	j, _ := v.Job(nil, job)
 	return state.JobView(v, nil, j, state.AllStages).Reason
 }
@@ -70,7 +71,7 @@ func (c *cluster) reason(job string) string {
 func TestDecide_DoesNotOvercommitMemory(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.dataset("large", 199e6)
 	c.dataset("small", 1e5)
 	c.sized("a", 6)
@@ -78,19 +79,19 @@ func TestDecide_DoesNotOvercommitMemory(t *testing.T) {
 	c.train("two", "large")
 	c.train("tiny", "small")
 	c.runs("one machine", "one/shard/0 on a", "tiny/shard/0 on a")
-	if got, want := c.s.Read().Waiting("two")[0].Reason, "waits for a worker with free cores and 3929 MB of free memory"; got != want {
+	if got, want := c.Store.Read().Waiting("two")[0].Reason, "waits for a worker with free cores and 3929 MB of free memory"; got != want {
 		t.Errorf("the second one %s, want %s", got, want)
 	}
 	c.sized("b", 6)
 	c.runs("two machines", "one/shard/0 on a", "tiny/shard/0 on a", "two/shard/0 on b")
-	c.finish()
+	c.Finish()
 	c.runs("trainings", "one/train/0 on a", "tiny/train/0 on a", "two/train/0 on b")
 }
 
 func TestDecide_OversizedJobReportsReasonAndWaitsForLargerWorker(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.dataset("large", 199e6)
 	c.sized("w1", 1)
 	c.sized("w2", 2)
@@ -105,7 +106,7 @@ func TestDecide_OversizedJobReportsReasonAndWaitsForLargerWorker(t *testing.T) {
 	if got := c.reason("big"); got != "" {
 		t.Errorf("it runs, and says: %s", got)
 	}
-	c.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "w3", Status: wire.NodeDown})
+	c.Apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "w3", Status: wire.NodeDown})
 	c.sized("unknown", 0) // simulates a system that does not report its memory
 	c.runs("a machine of unknown size", "big/shard/0 on unknown")
 }
@@ -114,12 +115,12 @@ func TestDecide_OversizedJobReportsReasonAndWaitsForLargerWorker(t *testing.T) {
 func TestDecide_IgnoresMemoryEstimatesBeforeUpgrade(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.MemoryEstimates - 1})
+	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.MemoryEstimates - 1})
 	c.dataset("large", 100e6)
 	c.sized("a", 1)
 	c.train("one", "large")
 	c.runs("before", "one/shard/0 on a")
-	if k := c.running()[0]; k.Granted.MemoryMB != 0 || c.reason("one") != "" {
+	if k := c.Running()[0]; k.Granted.MemoryMB != 0 || c.reason("one") != "" {
 		t.Errorf("granted %+v, %s", k.Granted, c.reason("one"))
 	}
 }

@@ -8,13 +8,14 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // platform is a cluster that serves many models. It starts with the nodes n1 and n2.
 type platform struct {
-	*traffic
+	*schedulertest.Traffic
 	memory     placement.Moves
 	faults     placement.ReplicaFaults
 	firewalled bool // if true, probes get no response
@@ -23,29 +24,29 @@ type platform struct {
 
 func newPlatform(t *testing.T) *platform {
 	t.Helper()
-	return &platform{traffic: newTraffic(t, 0), faults: placement.ReplicaFaults{Probing: map[string]bool{}}}
+	return &platform{Traffic: schedulertest.NewTraffic(t, 0), faults: placement.ReplicaFaults{Probing: map[string]bool{}}}
 }
 
 // deploy registers a version of a course's model, and starts its rollout.
 func (p *platform) deploy(course, version, replicas int, cacheMB int64) {
-	p.t.Helper()
+	p.T.Helper()
 	model := fmt.Sprint("course", course)
 	id := fmt.Sprint(model, "-", version)
-	p.register(model, "train-"+id, "w-"+id, 0.8)
-	v, _ := p.s.Read().Version(nil, model, version)
+	p.Register(model, "train-"+id, "w-"+id, 0.8)
+	v, _ := p.Store.Read().Version(nil, model, version)
 	spec := jobfile.DefaultDeploy()
 	spec.Replicas = replicas
 	spec.CacheMB = cacheMB
-	job, stages, err := placement.Serve(v, p.public.Public, spec, id)
+	job, stages, err := placement.Serve(v, p.Public.Public, spec, id)
 	if err != nil {
-		p.t.Fatal(err)
+		p.T.Fatal(err)
 	}
-	p.must(wire.CmdStartDeployment, wire.StartDeployment{Model: model, Version: version, Spec: spec, Auto: true, Job: job, Stages: stages})
+	p.Must(wire.CmdStartDeployment, wire.StartDeployment{Model: model, Version: version, Spec: spec, Auto: true, Job: job, Stages: stages})
 }
 
 // deployAll rolls out the first version of several courses at the same time.
 func (p *platform) deployAll(courses, replicas int, cacheMB int64) {
-	p.t.Helper()
+	p.T.Helper()
 	for k := range courses {
 		p.deploy(k, 1, replicas, cacheMB)
 	}
@@ -54,13 +55,13 @@ func (p *platform) deployAll(courses, replicas int, cacheMB int64) {
 
 // run makes the leader's decisions once a second.
 func (p *platform) run(d time.Duration) {
-	p.t.Helper()
-	for end := p.now + d.Milliseconds(); p.now < end; p.now += 1000 {
-		p.roll()
+	p.T.Helper()
+	for end := p.Now + d.Milliseconds(); p.Now < end; p.Now += 1000 {
+		p.Roll()
 		var decisions []scheduler.Decision
-		decisions, _, p.memory = placement.MoveReplicas(p.s.Read(), p.now, p.faults, p.memory)
+		decisions, _, p.memory = placement.MoveReplicas(p.Store.Read(), p.Now, p.faults, p.memory)
 		for _, d := range decisions {
-			p.must(d.Number, d.Body)
+			p.Must(d.Number, d.Body)
 			if d.Number == wire.CmdMoveReplica {
 				p.moved++
 			}
@@ -68,11 +69,11 @@ func (p *platform) run(d time.Duration) {
 		for _, addr := range p.memory.ToProbe {
 			p.faults.Probing[addr] = p.firewalled
 		}
-		p.decide()
-		for _, n := range p.s.Read().Nodes(nil) {
-			for _, k := range p.s.Read().TasksOf(nil, n.ID) {
+		p.Decide()
+		for _, n := range p.Store.Read().Nodes(nil) {
+			for _, k := range p.Store.Read().TasksOf(nil, n.ID) {
 				if k.Addr == "" {
-					p.must(wire.CmdTaskReady, wire.TaskReady{Task: k.ID, Token: k.Token, Addr: k.Node + ":" + k.ID})
+					p.Must(wire.CmdTaskReady, wire.TaskReady{Task: k.ID, Token: k.Token, Addr: k.Node + ":" + k.ID})
 				}
 			}
 		}
@@ -80,15 +81,15 @@ func (p *platform) run(d time.Duration) {
 }
 
 func (p *platform) wants(replicas string, moves int) {
-	p.t.Helper()
-	if got := (&moving{cluster: p.cluster}).on(); got != replicas || p.moved != moves {
-		p.t.Errorf("replicas are on %q after %d moves, want %q after %d", got, p.moved, replicas, moves)
+	p.T.Helper()
+	if got := (&moving{cluster: &cluster{p.Cluster}}).on(); got != replicas || p.moved != moves {
+		p.T.Errorf("replicas are on %q after %d moves, want %q after %d", got, p.moved, replicas, moves)
 	}
 }
 
 func TestDecide_SpreadsReplicasOfAllModels(t *testing.T) {
 	p := newPlatform(t)
-	p.node("n3", 16)
+	p.Node("n3", 16)
 	p.deployAll(9, 1, 0)
 	p.wants("n1 3, n2 3, n3 3", 0)
 
@@ -103,12 +104,12 @@ func TestDecide_SpreadsReplicasOfAllModels(t *testing.T) {
 func TestMoveReplicas_SpreadsModelsOntoNewNodes(t *testing.T) {
 	p := newPlatform(t)
 	p.deployAll(12, 2, 0)
-	p.node("n3", 4)
-	p.node("n4", 4)
+	p.Node("n3", 4)
+	p.Node("n4", 4)
 	p.run(time.Minute)
 	p.wants("n1 6, n2 6, n3 6, n4 6", 12)
-	for _, d := range p.s.Read().Deployments(nil) {
-		if addrs := p.s.Read().Replicas(d.Model)[1]; len(addrs) != 2 || addrs[0][:2] == addrs[1][:2] {
+	for _, d := range p.Store.Read().Deployments(nil) {
+		if addrs := p.Store.Read().Replicas(d.Model)[1]; len(addrs) != 2 || addrs[0][:2] == addrs[1][:2] {
 			t.Errorf("%s serves at %v, want two different nodes", d.Model, addrs)
 		}
 	}
@@ -118,7 +119,7 @@ func TestMoveReplicas_RespectsMemoryOfTarget(t *testing.T) {
 	p := newPlatform(t)
 	p.deployAll(9, 1, 600)
 	small := wire.Node{ID: "n3", Session: "s", Resources: wire.Resources{Cores: 4, MemoryMB: 1000}, Stages: stagekind.Versions()}
-	p.must(wire.CmdRegisterNode, wire.RegisterNode{Node: small})
+	p.Must(wire.CmdRegisterNode, wire.RegisterNode{Node: small})
 	p.run(time.Minute)
 	p.wants("n1 4, n2 4, n3 1", 1)
 }
@@ -127,7 +128,7 @@ func TestMoveReplicas_KeepsReplicaUntilReplacementResponds(t *testing.T) {
 	p := newPlatform(t)
 	p.deployAll(30, 1, 0)
 	p.firewalled = true
-	p.node("n3", 4)
+	p.Node("n3", 4)
 	p.run(time.Minute)
 	p.wants("n1 15, n2 15, n3 8", 8)
 
@@ -140,7 +141,7 @@ func TestMoveReplicas_KeepsReplicaUntilReplacementResponds(t *testing.T) {
 func TestMoveReplicas_DoesNotReturnToFaultyNodeAtOnce(t *testing.T) {
 	p := newPlatform(t)
 	p.deployAll(2, 1, 0)
-	p.faults.Unreachable = map[string]bool{p.s.Read().TasksOf(nil, "n2")[0].Addr: true}
+	p.faults.Unreachable = map[string]bool{p.Store.Read().TasksOf(nil, "n2")[0].Addr: true}
 	p.run(5 * time.Minute)
 	p.wants("n1 2", 1)
 	p.faults.Unreachable = nil

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -27,27 +28,27 @@ type moving struct {
 }
 
 // deployTo deploys a version to a cluster with the nodes n1 and n2. Only the named nodes are up.
-func deployTo(t *testing.T, nodes ...string) (*moving, *traffic) {
+func deployTo(t *testing.T, nodes ...string) (*moving, *schedulertest.Traffic) {
 	t.Helper()
-	h := newTraffic(t, 1)
+	h := schedulertest.NewTraffic(t, 1)
 	for _, n := range []string{"n1", "n2"} {
 		if !slices.Contains(nodes, n) {
-			h.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: n, Status: wire.NodeDown})
+			h.Must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: n, Status: wire.NodeDown})
 		}
 	}
-	h.start(1, jobfile.DefaultDeploy())
-	h.pass(2 * time.Second)
-	if h.deployment().Status != wire.Live {
-		t.Fatalf("not live: %+v", h.deployment())
+	h.Start(1, jobfile.DefaultDeploy())
+	h.Pass(2 * time.Second)
+	if h.Deployment().Status != wire.Live {
+		t.Fatalf("not live: %+v", h.Deployment())
 	}
-	return &moving{cluster: h.cluster, unreachable: map[string]bool{}, fewest: 2}, h
+	return &moving{cluster: &cluster{h.Cluster}, unreachable: map[string]bool{}, fewest: 2}, h
 }
 
 // on returns how many replicas run on each node, such as "n1 2".
 func (m *moving) on() string {
 	var parts []string
-	for _, n := range m.s.Read().Nodes(nil) {
-		if k := len(m.s.Read().TasksOf(nil, n.ID)); k > 0 {
+	for _, n := range m.Store.Read().Nodes(nil) {
+		if k := len(m.Store.Read().TasksOf(nil, n.ID)); k > 0 {
 			parts = append(parts, fmt.Sprint(n.ID, " ", k))
 		}
 	}
@@ -55,28 +56,28 @@ func (m *moving) on() string {
 }
 
 // pass advances the time in steps of a second.
-func (m *moving) pass(h *traffic, d time.Duration) {
-	m.t.Helper()
-	for end := m.now + d.Milliseconds(); m.now < end; m.now += 1000 {
+func (m *moving) pass(h *schedulertest.Traffic, d time.Duration) {
+	m.T.Helper()
+	for end := m.Now + d.Milliseconds(); m.Now < end; m.Now += 1000 {
 		var decisions []scheduler.Decision
 		faults := placement.ReplicaFaults{Unreachable: m.unreachable, Slow: m.slow}
-		decisions, _, m.moves = placement.MoveReplicas(m.s.Read(), m.now, faults, m.moves)
+		decisions, _, m.moves = placement.MoveReplicas(m.Store.Read(), m.Now, faults, m.moves)
 		for _, d := range decisions {
-			m.must(d.Number, d.Body)
+			m.Must(d.Number, d.Body)
 			m.commands++
 		}
-		m.decide()
+		m.Decide()
 		if !m.loading {
-			h.ready()
+			h.Ready()
 		}
-		m.fewest = min(m.fewest, len(m.s.Read().Replicas(rasch)[1]))
+		m.fewest = min(m.fewest, len(m.Store.Read().Replicas(schedulertest.Rasch)[1]))
 	}
 }
 
 func (m *moving) wants(when, want string) {
-	m.t.Helper()
+	m.T.Helper()
 	if got := m.on(); got != want {
-		m.t.Errorf("%s: replicas are on %q, want %q", when, got, want)
+		m.T.Errorf("%s: replicas are on %q, want %q", when, got, want)
 	}
 }
 
@@ -84,7 +85,7 @@ func TestMoveReplicas_RebalancesOntoNewNode(t *testing.T) {
 	m, h := deployTo(t, "n1")
 	m.pass(h, time.Minute)
 	m.wants("with one node", "n1 2")
-	m.node("n2", 4)
+	m.Node("n2", 4)
 	m.pass(h, 4*time.Second)
 	m.wants("a node that has just come", "n1 2")
 	m.loading = true
@@ -94,7 +95,7 @@ func TestMoveReplicas_RebalancesOntoNewNode(t *testing.T) {
 	m.pass(h, 5*time.Second)
 	m.wants("afterwards", "n1 1, n2 1")
 	moves := m.commands
-	m.node("n3", 4)
+	m.Node("n3", 4)
 	m.pass(h, time.Hour)
 	m.wants("with a third node", "n1 1, n2 1")
 	if m.commands != moves || moves != 2 || m.fewest != 2 {
@@ -108,10 +109,10 @@ func TestMoveReplicas_BacksOffFromFlappingNode(t *testing.T) {
 	given := 0
 	const flaps = 60
 	for k := range flaps {
-		m.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "n2", Status: wire.NodeDown})
+		m.Must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "n2", Status: wire.NodeDown})
 		m.pass(h, 5*time.Second)
 		m.wants("without n2", "n1 2")
-		m.must(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+		m.Must(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
 			ID: "n2", Session: fmt.Sprint(k), Resources: wire.Resources{Cores: 4, MemoryMB: 1000}, Stages: stagekind.Versions(),
 		}})
 		m.pass(h, time.Minute)
@@ -129,11 +130,11 @@ func TestMoveReplicas_BacksOffFromFlappingNode(t *testing.T) {
 func TestMoveReplicas_MovesReplicasOffDrainingNode(t *testing.T) {
 	m, h := deployTo(t, "n1")
 	drain := func(node string) {
-		m.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: node, Status: wire.NodeDraining, Reason: "drained by ann"})
+		m.Must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: node, Status: wire.NodeDraining, Reason: "drained by ann"})
 	}
 	reason := func(node string) string {
-		n, _ := m.s.Read().Node(nil, node)
-		return state.DrainReason(m.s.Read(), nil, n)
+		n, _ := m.Store.Read().Node(nil, node)
+		return state.DrainReason(m.Store.Read(), nil, n)
 	}
 	drain("n1")
 	m.pass(h, time.Minute)
@@ -141,7 +142,7 @@ func TestMoveReplicas_MovesReplicasOffDrainingNode(t *testing.T) {
 	if got := reason("n1"); !strings.HasPrefix(got, "drained by ann; replicas serve on until other workers can take them: ") {
 		t.Errorf("the node says %q", got)
 	}
-	m.node("n2", 4)
+	m.Node("n2", 4)
 	m.loading = true
 	m.pass(h, time.Minute)
 	m.wants("while the first one loads", "n1 2, n2 1")
@@ -157,8 +158,8 @@ func TestMoveReplicas_MovesReplicasOffDrainingNode(t *testing.T) {
 // to expire.
 func TestMoveReplicas_ReplacesUnreachableReplicasImmediately(t *testing.T) {
 	m, h := deployTo(t, "n1")
-	m.node("n2", 4)
-	for _, addr := range m.s.Read().Replicas(rasch)[1] {
+	m.Node("n2", 4)
+	for _, addr := range m.Store.Read().Replicas(schedulertest.Rasch)[1] {
 		m.unreachable[addr] = true
 		if len(m.unreachable) == 1 {
 			m.pass(h, 2*time.Second)

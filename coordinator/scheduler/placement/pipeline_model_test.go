@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -59,7 +60,7 @@ func TestPipeline_EvaluatesRegistersAndPromotesNamedModel(t *testing.T) {
 		})
 		fmt.Fprintf(&all, "=== %s\n%s", c.title, listed(life))
 	}
-	golden(t, "pipeline-model.txt", all.String())
+	schedulertest.Golden(t, "pipeline-model.txt", all.String())
 }
 
 func TestPipeline_ModelNameDoesNotAffectStagesBeforeEvaluation(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
 )
 
@@ -27,7 +28,7 @@ func TestReproduce_RerunsStagesWithManifestSettingsAndNoCache(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	golden(t, "reproduce.txt", listed(stages))
+	schedulertest.Golden(t, "reproduce.txt", listed(stages))
 	made, err := placement.Expand(spec, run)
 	if err != nil {
 		t.Fatal(err)

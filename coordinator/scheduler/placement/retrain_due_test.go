@@ -8,113 +8,100 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // registerFrom lets a job with the given job file register a version, and forces that version into production.
-func (h *traffic) registerFrom(kind stagekind.Kind, text, course string) {
-	h.t.Helper()
+func registerFrom(h *schedulertest.Traffic, kind stagekind.Kind, text, course string) {
+	h.T.Helper()
 	name := string(kind)
-	settings, _ := json.Marshal(wire.RegisterSettings{Name: rasch, CourseSettings: wire.CourseSettings{Course: course}})
+	settings, _ := json.Marshal(wire.RegisterSettings{Name: schedulertest.Rasch, CourseSettings: wire.CourseSettings{Course: course}})
 	stage := wire.Stage{Name: name, Kind: kind, Run: jobfile.Batch, Tasks: 1, Settings: settings, Inputs: map[string]string{"weights": name}}
-	h.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: name, Spec: text}, Stages: []wire.Stage{stage}})
-	v := &wire.ModelVersion{Model: rasch, Manifest: name, Weights: name, Key: h.public.ID}
-	v.Signature = ed25519.Sign(h.key, wire.SignedText(v.Manifest))
-	h.finishes(name, name, wire.TaskResult{Version: v})
-	m, _ := h.s.Read().Model(nil, rasch)
-	h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: m.Versions, Stage: wire.Production, Force: true, Admin: true, Reason: "test"})
+	h.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: name, Spec: text}, Stages: []wire.Stage{stage}})
+	v := &wire.ModelVersion{Model: schedulertest.Rasch, Manifest: name, Weights: name, Key: h.Public.ID}
+	v.Signature = ed25519.Sign(h.Key, wire.SignedText(v.Manifest))
+	h.Finishes(name, name, wire.TaskResult{Version: v})
+	m, _ := h.Store.Read().Model(nil, schedulertest.Rasch)
+	h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: m.Versions, Stage: wire.Production, Force: true, Admin: true, Reason: "test"})
 }
 
 const fromAttempts = "source: {kind: attempts}\n"
 
 // erasedCourse returns a cluster whose version 2 has followed a starter, and was trained on an erased student. source has the
 // keys of its job file that select the data.
-func erasedCourse(t *testing.T, source, starterCourse string) *traffic {
+func erasedCourse(t *testing.T, source, starterCourse string) *schedulertest.Traffic {
 	t.Helper()
-	h := newTraffic(t, 0)
+	h := schedulertest.NewTraffic(t, 0)
 	text := "name: latin\nkind: pipeline\nregister: {model: rasch, promote: true}\n" + source
-	h.registerFrom(stagekind.Starter, text, starterCourse)
-	h.registerFrom(stagekind.Register, text, "latin")
-	h.erase(2, strings.Repeat("a", 64))
+	registerFrom(h, stagekind.Starter, text, starterCourse)
+	registerFrom(h, stagekind.Register, text, "latin")
+	h.Erase(2, strings.Repeat("a", 64))
 	return h
 }
 
 // endRetraining runs the retraining that is due, reduced to its promote stage, which ends with the given result.
-func (h *traffic) endRetraining(r wire.TaskResult) (job string) {
-	h.t.Helper()
-	due := placement.DueRetrainings(h.s.Read(), h.now)
+func endRetraining(h *schedulertest.Traffic, r wire.TaskResult) (job string) {
+	h.T.Helper()
+	due := placement.DueRetrainings(h.Store.Read(), h.Now)
 	if len(due) != 1 {
-		h.t.Fatalf("%d retrainings are due, want 1", len(due))
+		h.T.Fatalf("%d retrainings are due, want 1", len(due))
 	}
-	c, err := placement.Retrain(h.s.Read(), due[0], wire.ModelManifest{})
+	c, err := placement.Retrain(h.Store.Read(), due[0], wire.ModelManifest{})
 	if err != nil {
-		h.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	c.Stages = []wire.Stage{{Name: "promote", Kind: stagekind.Promote, Run: jobfile.Batch, Tasks: 1}}
-	h.must(wire.CmdRetrainModel, c)
-	h.finishes(c.Job.ID, "promote", r)
+	h.Must(wire.CmdRetrainModel, c)
+	h.Finishes(c.Job.ID, "promote", r)
 	return c.Job.ID
 }
 
-// serveNow deploys a version with three replicas, and gives it all traffic.
-func (h *traffic) serveNow(version int) {
-	h.t.Helper()
-	spec := specOf("blue-green")
-	spec.Replicas = 3
-	h.start(version, spec)
-	h.startReplica(version)
-	h.must(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Routes: []wire.Route{{Version: version, Percent: 100}}})
-}
-
-func (h *traffic) startReplica(version int) {
-	h.t.Helper()
-	h.must(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: h.deployment().Jobs[version] + "/serve/0", Node: "n1", Session: "s"}}})
-	h.ready()
-}
-
 // fallBack applies the fallbacks that are due, and returns their number.
-func (h *traffic) fallBack() int {
-	h.t.Helper()
-	decisions, err := placement.DueFallbacks(h.s.Read())
+func fallBack(h *schedulertest.Traffic) int {
+	h.T.Helper()
+	decisions, err := placement.DueFallbacks(h.Store.Read())
 	if err != nil {
-		h.t.Fatal(err)
+		h.T.Fatal(err)
 	}
 	for _, d := range decisions {
-		h.must(d.Number, d.Body)
+		h.Must(d.Number, d.Body)
 	}
 	return len(decisions)
 }
 
 func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
-	for name, overtake := range map[string]func(h *traffic){
-		"postponed": func(h *traffic) { h.endRetraining(wire.TaskResult{Result: []byte(`{"postponed":true}`)}) },
-		"deleted": func(h *traffic) {
-			h.must(wire.CmdDeleteJobs, wire.DeleteJobs{Jobs: []string{h.endRetraining(wire.TaskResult{})}})
+	for name, overtake := range map[string]func(h *schedulertest.Traffic){
+		"postponed": func(h *schedulertest.Traffic) {
+			endRetraining(h, wire.TaskResult{Result: []byte(`{"postponed":true}`)})
 		},
-		"undeployed": func(h *traffic) {
-			h.serveNow(2)
-			h.endRetraining(wire.TaskResult{})
-			h.must(wire.CmdStopDeployment, wire.StopDeployment{Model: rasch})
+		"deleted": func(h *schedulertest.Traffic) {
+			h.Must(wire.CmdDeleteJobs, wire.DeleteJobs{Jobs: []string{endRetraining(h, wire.TaskResult{})}})
 		},
-		"strict margin": func(h *traffic) {
-			c, _ := placement.Retrain(h.s.Read(), placement.DueRetrainings(h.s.Read(), h.now)[0], wire.ModelManifest{})
+		"undeployed": func(h *schedulertest.Traffic) {
+			h.ServeNow(2)
+			endRetraining(h, wire.TaskResult{})
+			h.Must(wire.CmdStopDeployment, wire.StopDeployment{Model: schedulertest.Rasch})
+		},
+		"strict margin": func(h *schedulertest.Traffic) {
+			c, _ := placement.Retrain(h.Store.Read(), placement.DueRetrainings(h.Store.Read(), h.Now)[0], wire.ModelManifest{})
 			c.Stages = []wire.Stage{{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: []byte(`{"margin":0.005}`)}}
-			h.must(wire.CmdRetrainModel, c)
-			h.finishes(c.Job.ID, "evaluate", wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
+			h.Must(wire.CmdRetrainModel, c)
+			h.Finishes(c.Job.ID, "evaluate", wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
 		},
-		"rolled back": func(h *traffic) {
-			h.endRetraining(wire.TaskResult{})
-			h.version(3)
-			h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 3, Stage: wire.Production})
-			h.must(wire.CmdPromote, wire.Promote{Model: rasch, Rollback: true})
+		"rolled back": func(h *schedulertest.Traffic) {
+			endRetraining(h, wire.TaskResult{})
+			h.Version(3)
+			h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 3, Stage: wire.Production})
+			h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Rollback: true})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := erasedCourse(t, fromAttempts, "latin")
 			overtake(h)
-			h.endRetraining(wire.TaskResult{})
-			if due := placement.DueRetrainings(h.s.Read(), h.now); len(due) != 0 {
+			endRetraining(h, wire.TaskResult{})
+			if due := placement.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
 				t.Errorf("%d retrainings are due after the repetition, want none", len(due))
 			}
 		})
@@ -123,10 +110,10 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 
 func TestDueRetrainings_NeverDisplacesANewerVersion(t *testing.T) {
 	h := erasedCourse(t, fromAttempts, "latin")
-	h.serveNow(2)
-	h.version(3)
-	h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 3, Stage: wire.Production})
-	if due := placement.DueRetrainings(h.s.Read(), h.now); len(due) != 0 {
+	h.ServeNow(2)
+	h.Version(3)
+	h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 3, Stage: wire.Production})
+	if due := placement.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
 		t.Errorf("%d retrainings are due, want none", len(due))
 	}
 }
@@ -145,9 +132,9 @@ func TestDueFallbacks_NeverShortenHistories(t *testing.T) {
 		"export and attempts": {fromAttempts + export, "latin", wire.CauseGate, 2},
 	} {
 		h := erasedCourse(t, c.source, c.starterCourse)
-		h.endRetraining(wire.TaskResult{Error: "failed", Cause: c.cause})
-		h.fallBack()
-		if m, _ := h.s.Read().Model(nil, rasch); m.Production != c.want {
+		endRetraining(h, wire.TaskResult{Error: "failed", Cause: c.cause})
+		fallBack(h)
+		if m, _ := h.Store.Read().Model(nil, schedulertest.Rasch); m.Production != c.want {
 			t.Errorf("%s: version %d is in production, want %d", name, m.Production, c.want)
 		}
 	}
@@ -155,14 +142,14 @@ func TestDueFallbacks_NeverShortenHistories(t *testing.T) {
 
 func TestDueFallbacks_DeployTheStarterOnce(t *testing.T) {
 	h := erasedCourse(t, fromAttempts, "latin")
-	h.serveNow(2)
-	h.endRetraining(wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
-	h.fallBack()
-	if d := h.deployment(); d.Next != 1 || d.Returning == "" || d.Spec.Replicas != 3 {
+	h.ServeNow(2)
+	endRetraining(h, wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
+	fallBack(h)
+	if d := h.Deployment(); d.Next != 1 || d.Returning == "" || d.Spec.Replicas != 3 {
 		t.Fatalf("got %+v, want a rollback to three replicas of version 1", d)
 	}
-	h.must(wire.CmdStopDeployment, wire.StopDeployment{Model: rasch, Version: 1})
-	if got := h.fallBack(); got != 0 {
+	h.Must(wire.CmdStopDeployment, wire.StopDeployment{Model: schedulertest.Rasch, Version: 1})
+	if got := fallBack(h); got != 0 {
 		t.Errorf("got %d fallbacks after the starter's replicas were stopped, want none", got)
 	}
 }

@@ -8,15 +8,14 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
-const rektFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
-
 func TestSubmit_WritesDefaultsThatFeatureLevelSupports(t *testing.T) {
 	for level, want := range map[int]string{stagekind.ReliablePredictions - 1: "", stagekind.ReliablePredictions: jobfile.ForgettingBounded} {
-		s, err := placement.Submit(rektFile, placement.Run{Level: level})
+		s, err := placement.Submit(schedulertest.ReKTFile, placement.Run{Level: level})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,7 +33,7 @@ func TestSubmit_WritesDefaultsThatFeatureLevelSupports(t *testing.T) {
 }
 
 func TestSubmit_KeepsLegacySettingsThatJobFileSets(t *testing.T) {
-	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
+	stored, _, err := placement.ParseStored(&wire.Job{Spec: schedulertest.ReKTFile})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +72,7 @@ func TestSubmit_ScalesBatchOnlyIfBatchIsUnset(t *testing.T) {
 		{"{schedule: constant}", level, ""},
 		{"{batch_scaling: fixed}", level, jobfile.BatchScalingFixed},
 	} {
-		s := submitAsCLI(t, rektFile+"register: {model: m}\ntrain: "+c.train, c.level)
+		s := schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile+"register: {model: m}\ntrain: "+c.train, c.level)
 		if got := s.Spec.Train.BatchScaling; got != c.want || strings.Contains(s.Text, "batch_scaling") != (c.want != "") {
 			t.Errorf("%+v: got train.batch_scaling %q and the file:\n%s", c, got, s.Text)
 		}
@@ -91,10 +90,10 @@ func TestSubmit_RejectsSettingsBelowTheirFeatureLevel(t *testing.T) {
 		"{batch_scaling: large}": stagekind.LargerBatches, "{batch: 330}": stagekind.LargerBatches, "{workers: {max: 2, grow: always}}": wire.LevelGrowthLimit,
 		"{}\ntune: {trials: 2, space: {train.batch: {values: [256, 512]}}}": stagekind.LargerBatches,
 	} {
-		if _, err := placement.Submit(rektFile+"train: "+train, placement.Run{Level: level}); err != nil {
+		if _, err := placement.Submit(schedulertest.ReKTFile+"train: "+train, placement.Run{Level: level}); err != nil {
 			t.Errorf("%s at level %d: %v", train, level, err)
 		}
-		if _, err := placement.Submit(rektFile+"train: "+train, placement.Run{Level: level - 1}); err == nil {
+		if _, err := placement.Submit(schedulertest.ReKTFile+"train: "+train, placement.Run{Level: level - 1}); err == nil {
 			t.Errorf("%s was accepted at level %d", train, level-1)
 		}
 	}
@@ -112,7 +111,7 @@ func TestSubmit_AcceptsCourseAfterTheUpgrade(t *testing.T) {
 
 func TestSubmit_ReKTWithoutItemsRequiresUpgrade(t *testing.T) {
 	t.Parallel()
-	text := rektFile + "data: {columns: {item: ''}}\n"
+	text := schedulertest.ReKTFile + "data: {columns: {item: ''}}\n"
 	for level, want := range map[int]bool{stagekind.ReliablePredictions - 1: false, stagekind.ReliablePredictions: true} {
 		if _, err := placement.Submit(text, placement.Run{Level: level}); (err == nil) != want {
 			t.Errorf("level %d: got error %v, want accepted %t", level, err, want)
@@ -152,7 +151,7 @@ func TestSubmit_AlternativeColumnsRequireAFeatureLevel(t *testing.T) {
 
 func TestSubmit_PassesGrowAlwaysToTrainStage(t *testing.T) {
 	for grow, want := range map[string]bool{jobfile.GrowAlways: true, jobfile.GrowAuto: false} {
-		for _, s := range submitAsCLI(t, rektFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
+		for _, s := range schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
 			if s.Run == jobfile.Elastic && (s.GrowsAlways != want || s.Min != 1 || s.Tasks != 4) {
 				t.Errorf("grow: %s: got the stage %+v", grow, s)
 			}

@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -21,7 +22,7 @@ type ward struct {
 func newWard(t *testing.T, level int, workers ...string) *ward {
 	t.Helper()
 	w := &ward{cluster: newCluster(t)}
-	w.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+	w.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	for _, id := range workers {
 		w.start(id, nil)
 	}
@@ -30,33 +31,33 @@ func newWard(t *testing.T, level int, workers ...string) *ward {
 
 // start registers a new process of a worker. change may be nil.
 func (w *ward) start(id string, change func(*wire.Node)) {
-	name := fmt.Sprint(w.index)
+	name := fmt.Sprint(w.Index)
 	n := wire.Node{ID: id, Session: name, Process: name, Resources: wire.Resources{Cores: 1}, Stages: stagekind.Versions()}
 	if change != nil {
 		change(&n)
 	}
-	w.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+	w.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
 }
 
 // registerAgain registers the same process of a worker again.
 func (w *ward) registerAgain(id string, change func(*wire.Node)) {
 	n := *w.worker(id)
 	change(&n)
-	w.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+	w.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
 }
 
 func (w *ward) worker(id string) *wire.Node {
-	n, _ := w.s.Read().Node(nil, id)
+	n, _ := w.Store.Read().Node(nil, id)
 	return n
 }
 
 // pass advances the clock, and applies the leader's decisions.
 func (w *ward) pass(ms int64) {
-	w.now += ms
-	for _, d := range placement.ResumeWorkers(w.s.Read(), w.now) {
-		w.apply(d.Number, d.Body)
+	w.Now += ms
+	for _, d := range placement.ResumeWorkers(w.Store.Read(), w.Now) {
+		w.Apply(d.Number, d.Body)
 	}
-	w.decide()
+	w.Decide()
 }
 
 // run submits a job with one stage that has two retries, and places it.
@@ -64,15 +65,15 @@ func (w *ward) run(s wire.Stage) (job string) {
 	w.jobs++
 	job = fmt.Sprint("job", w.jobs)
 	s.Retries = 2
-	w.submit(job, 0, s)
+	w.Submit(job, 0, s)
 	w.pass(1)
 	return job
 }
 
 // fail fails the tasks of a worker, and places them again.
 func (w *ward) fail(id string, suspect bool) {
-	for _, k := range w.s.Read().TasksOf(nil, id) {
-		w.apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Error: "broken", Cause: wire.CauseTask, Suspect: suspect})
+	for _, k := range w.Store.Read().TasksOf(nil, id) {
+		w.Apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Error: "broken", Cause: wire.CauseTask, Suspect: suspect})
 	}
 	w.pass(5000)
 }
@@ -83,33 +84,33 @@ func (w *ward) crash(id string) {
 }
 
 func (w *ward) lose(id string) {
-	w.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: id, Status: wire.NodeDown})
+	w.Apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: id, Status: wire.NodeDown})
 	w.pass(1)
 }
 
 func (w *ward) suspend(id string, e wire.Evidence) bool {
-	d, ok := placement.Suspend(w.s.Read(), id, wire.NodeFault{Evidence: e, Reason: "a reason"})
-	return ok && w.apply(d.Number, d.Body).Code == wire.OK
+	d, ok := placement.Suspend(w.Store.Read(), id, wire.NodeFault{Evidence: e, Reason: "a reason"})
+	return ok && w.Apply(d.Number, d.Body).Code == wire.OK
 }
 
 func (w *ward) wantUsable(id string, want bool) {
-	w.t.Helper()
+	w.T.Helper()
 	if n := w.worker(id); n.Usable() != want {
-		w.t.Fatalf("worker %s: got usable = %t, want %t; %+v", id, n.Usable(), want, n.Health)
+		w.T.Fatalf("worker %s: got usable = %t, want %t; %+v", id, n.Usable(), want, n.Health)
 	}
 }
 
-func single() wire.Stage { return stage("only", jobfile.Batch, 1) }
+func single() wire.Stage { return schedulertest.Stage("only", jobfile.Batch, 1) }
 
 func TestDecide_RetriesOnAnotherWorker(t *testing.T) {
 	t.Parallel()
 	for level, want := range map[int]string{wire.LevelWorkerHealth - 1: "aaaa", wire.LevelWorkerHealth: "abca"} {
 		w := newWard(t, level, "a", "b", "c")
 		w.run(single())
-		got := w.running()[0].Node
+		got := w.Running()[0].Node
 		for _, end := range []func(string){func(id string) { w.fail(id, false) }, w.crash, w.crash} {
-			end(w.running()[0].Node)
-			got += w.running()[0].Node
+			end(w.Running()[0].Node)
+			got += w.Running()[0].Node
 		}
 		if got != want {
 			t.Errorf("level %d: got the workers %s, want %s", level, got, want)
@@ -125,17 +126,17 @@ func TestStrikes_SuspendOnlyWorkerThatCausedFailures(t *testing.T) {
 	}{
 		"errors":               {func(w *ward) { w.fail("a", true) }, true},
 		"crashes":              {func(w *ward) { w.crash("a") }, true},
-		"slow restarts":        {func(w *ward) { w.lose("a"); w.finish(); w.crash("a") }, true},
+		"slow restarts":        {func(w *ward) { w.lose("a"); w.Finish(); w.crash("a") }, true},
 		"external errors":      {func(w *ward) { w.fail("a", false) }, false},
 		"errors elsewhere too": {func(w *ward) { w.fail("a", true); w.fail("b", true) }, false},
-		"successes in between": {func(w *ward) { w.fail("a", true); w.finish(); w.run(single()) }, false},
-		"rare errors":          {func(w *ward) { w.now += 2 * 3600_000; w.fail("a", true) }, false},
+		"successes in between": {func(w *ward) { w.fail("a", true); w.Finish(); w.run(single()) }, false},
+		"rare errors":          {func(w *ward) { w.Now += 2 * 3600_000; w.fail("a", true) }, false},
 		"partitions": {func(w *ward) {
 			w.lose("a")
 			w.registerAgain("a", func(n *wire.Node) { n.Session += "+" })
 		}, false},
 		"graceful restarts": {func(w *ward) {
-			w.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "a", Status: wire.NodeDraining})
+			w.Apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "a", Status: wire.NodeDraining})
 			w.crash("a")
 		}, false},
 	} {
@@ -146,7 +147,7 @@ func TestStrikes_SuspendOnlyWorkerThatCausedFailures(t *testing.T) {
 				w.wantUsable("a", true)
 				w.run(single())
 				c.incident(w)
-				w.finish()
+				w.Finish()
 			}
 			w.wantUsable("a", !c.suspended)
 			w.wantUsable("b", true)
@@ -158,26 +159,28 @@ func TestStrikes_CountOneIncidentOnce(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth, "a")
 	w.registerAgain("a", func(n *wire.Node) { n.Resources.Cores = 4 })
-	w.run(stage("many", jobfile.Batch, 4))
+	w.run(schedulertest.Stage("many", jobfile.Batch, 4))
 	w.start("b", func(n *wire.Node) { n.Resources.Cores = 4 })
 	w.crash("a")
-	w.finish()
+	w.Finish()
 	if got := w.worker("a").Health.Strikes; got != 1 {
 		t.Errorf("got %d strikes, want 1", got)
 	}
 }
 
 // train starts an elastic stage on all workers, and forms its first round.
-func (w *ward) train() (job string) { return w.trainStage(stage("train", jobfile.Elastic, 3)) }
+func (w *ward) train() (job string) {
+	return w.trainStage(schedulertest.Stage("train", jobfile.Elastic, 3))
+}
 
 func (w *ward) trainStage(s wire.Stage) (job string) {
 	s.Min = 1
 	job = w.run(s)
 	round := wire.FormRound{Job: job, Stage: s.Name}
-	for _, k := range w.running() {
+	for _, k := range w.Running() {
 		round.Members = append(round.Members, wire.TokenOf{Task: k.ID, Token: k.Token})
 	}
-	w.apply(wire.CmdFormRound, round)
+	w.Apply(wire.CmdFormRound, round)
 	return job
 }
 
@@ -194,7 +197,7 @@ func TestElasticStage_SurvivesFailingWorker(t *testing.T) {
 	w.wantUsable("a", true)
 	w.crash("a")
 	w.wantUsable("a", false)
-	if j, _ := w.s.Read().Job(nil, job); j.Status != wire.Running {
+	if j, _ := w.Store.Read().Job(nil, job); j.Status != wire.Running {
 		t.Errorf("the job is %s, want running", j.Status)
 	}
 }
@@ -204,7 +207,7 @@ func TestElasticStage_CountsOneCrashOnce(t *testing.T) {
 	w := newWard(t, wire.LevelWorkerHealth)
 	w.start("a", withGPUs(wire.GPU{}, wire.GPU{}, wire.GPU{}))
 	w.start("b", withGPUs(wire.GPU{}))
-	s := stage("train", jobfile.Elastic, 4)
+	s := schedulertest.Stage("train", jobfile.Elastic, 4)
 	s.GPU = 100
 	w.trainStage(s)
 	w.crash("a")
@@ -222,7 +225,7 @@ func TestElasticStage_SuspendsNoWorkerIfItFailsOnAll(t *testing.T) {
 			w.wantUsable(id, true)
 		}
 	}
-	if j, _ := w.s.Read().Job(nil, job); j.Status != wire.Failed {
+	if j, _ := w.Store.Read().Job(nil, job); j.Status != wire.Failed {
 		t.Errorf("the job is %s, want failed", j.Status)
 	}
 }
@@ -248,11 +251,11 @@ func TestResumeWorkers_WaitsForBackoffAndPassedHealthCheck(t *testing.T) {
 		w.registerAgain("a", failCheck)
 		w.registerAgain("a", passCheck)
 		w.pass(pause - 1)
-		if len(w.running()) != 0 {
+		if len(w.Running()) != 0 {
 			t.Fatalf("the worker has a task before its pause of %d ms is over", pause)
 		}
 		w.pass(1)
-		if k := w.running(); len(k) != 1 || k[0].Failures != 0 {
+		if k := w.Running(); len(k) != 1 || k[0].Failures != 0 {
 			t.Fatalf("got %d tasks, want one without failures", len(k))
 		}
 	}
@@ -311,7 +314,7 @@ func TestDecide_RetriesOnAnotherGPU(t *testing.T) {
 	w.start("a", withGPUs(wire.GPU{}, wire.GPU{}, wire.GPU{}))
 	w.run(quarterGPU())
 	for want := range 3 {
-		if got := w.running()[0].Granted.GPUs.First(); got != want {
+		if got := w.Running()[0].Granted.GPUs.First(); got != want {
 			t.Fatalf("got GPU %d, want %d", got, want)
 		}
 		w.fail("a", false)
@@ -324,7 +327,7 @@ func TestDecide_GrantsWholeGPUInExclusiveMode(t *testing.T) {
 	w.start("a", withGPUs(wire.GPU{Exclusive: true}))
 	w.run(quarterGPU())
 	w.run(quarterGPU())
-	if k := w.running(); len(k) != 1 || k[0].Granted.GPUs[0] != 100 {
+	if k := w.Running(); len(k) != 1 || k[0].Granted.GPUs[0] != 100 {
 		t.Errorf("got %d tasks, want one with the whole GPU", len(k))
 	}
 }
@@ -336,7 +339,7 @@ func TestDecide_UsesAWorkerWhoseSuspendedGPUStillHasATask(t *testing.T) {
 	w.run(quarterGPU())
 	w.registerAgain("a", withGPUs(wire.GPU{Fault: "a reason"}))
 	w.run(single())
-	if got := len(w.running()); got != 2 {
+	if got := len(w.Running()); got != 2 {
 		t.Errorf("got %d tasks, want 2", got)
 	}
 }
@@ -346,10 +349,10 @@ func TestWaitingReason_ReportsUnsatisfiableMinimumTaskCount(t *testing.T) {
 	for minimum, want := range map[int]bool{2: false, 3: true} {
 		w := newWard(t, wire.LevelWorkerHealth, "a", "b")
 		w.run(single())
-		s := stage("train", jobfile.Elastic, 3)
+		s := schedulertest.Stage("train", jobfile.Elastic, 3)
 		s.Min = minimum
 		job := w.run(s)
-		reason := w.s.Read().Waiting(job)[0].Reason
+		reason := w.Store.Read().Waiting(job)[0].Reason
 		if strings.Contains(reason, "train.workers.min") != want {
 			t.Errorf("minimum %d: got %q, want a mention of the minimum: %t", minimum, reason, want)
 		}
@@ -358,7 +361,7 @@ func TestWaitingReason_ReportsUnsatisfiableMinimumTaskCount(t *testing.T) {
 
 func TestMoveReplicas_MovesReplicasOffSuspendedWorker(t *testing.T) {
 	m, h := deployTo(t, "n1", "n2")
-	m.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelWorkerHealth})
+	m.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelWorkerHealth})
 	(&ward{cluster: m.cluster}).suspend("n1", wire.EvidenceCheck)
 	m.pass(h, time.Minute)
 	m.wants("after the suspension", "n2 2")

@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -15,7 +16,7 @@ import (
 // submitStudy returns the stages of a rekt pipeline with further keys, and the settings of its study.
 func submitStudy(t *testing.T, keys string, run placement.Run) (stages []wire.Stage, set wire.TuneSettings) {
 	t.Helper()
-	s, err := placement.Submit(rektFile+keys, run)
+	s, err := placement.Submit(schedulertest.ReKTFile+keys, run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,9 +67,9 @@ func TestStudy_KeepsItsRulesWhenExtended(t *testing.T) {
 	for level, want := range map[int]bool{featurelevel.BaselineTrials - 1: false, featurelevel.BaselineTrials: true} {
 		stages, _ := submitStudy(t, sizeSearch, placement.Run{Level: level})
 		c := newCluster(t)
-		c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-		c.submit("j", 0, stages...)
-		_, set := submitStudy(t, sizeSearch, placement.Run{Level: wire.FeatureLevel, State: c.s.Read(), Extends: "j"})
+		c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.Submit("j", 0, stages...)
+		_, set := submitStudy(t, sizeSearch, placement.Run{Level: wire.FeatureLevel, State: c.Store.Read(), Extends: "j"})
 		if set.Baseline != want {
 			t.Errorf("a study of level %d: got Baseline %v after extending it, want %v", level, set.Baseline, want)
 		}
@@ -85,10 +86,10 @@ func TestTrials_GiveOnlyTheFirstTrialTheDefaultBatchScaling(t *testing.T) {
 		_, set := submitStudy(t, search+train, placement.Run{Level: wire.FeatureLevel})
 		text, _ := json.Marshal(set)
 		c := newCluster(t)
-		c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-		c.submit("j", 0, wire.Stage{Name: jobfile.StudyStage, Kind: stagekind.Tune, Run: jobfile.Batch, Tasks: 1, Fan: true, Settings: text})
+		c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.Submit("j", 0, wire.Stage{Name: jobfile.StudyStage, Kind: stagekind.Tune, Run: jobfile.Batch, Tasks: 1, Fan: true, Settings: text})
 		var got []string
-		for _, stage := range placement.Trials(c.s.Read(), map[string]placement.StudyProgress{})[0].Body.(wire.AddStages).Stages {
+		for _, stage := range placement.Trials(c.Store.Read(), map[string]placement.StudyProgress{})[0].Body.(wire.AddStages).Stages {
 			var trial wire.TrialSettings
 			if err := json.Unmarshal(stage.Settings, &trial); err != nil {
 				t.Fatal(err)
@@ -99,6 +100,6 @@ func TestTrials_GiveOnlyTheFirstTrialTheDefaultBatchScaling(t *testing.T) {
 			}
 			got = append(got, merged.Train.BatchScaling)
 		}
-		c.expect(train, want, got)
+		c.Expect(train, want, got)
 	}
 }

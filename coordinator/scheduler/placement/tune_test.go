@@ -33,8 +33,8 @@ func searchSpec(trials, lag int, rungs ...int) jobfile.Spec {
 // endTrial completes a task. A trial's result is a deterministic function of its settings and its rung, and some trials
 // fail.
 func (c *cluster) endTrial(k *wire.Task) {
-	c.t.Helper()
-	s, _ := c.s.Read().Stage(nil, k.Job, k.Stage)
+	c.T.Helper()
+	s, _ := c.Store.Read().Stage(nil, k.Job, k.Stage)
 	r := wire.TaskResult{Task: k.ID, Token: k.Token, Outputs: map[string]string{}}
 	for _, name := range []string{"trial", "state", "weights", "shards", "dataset", "extraction", "best", "test"} {
 		r.Outputs[name] = s.Name + "." + name
@@ -42,7 +42,7 @@ func (c *cluster) endTrial(k *wire.Task) {
 	if s.Kind == stagekind.Trial {
 		var set wire.TrialSettings
 		if err := json.Unmarshal(s.Settings, &set); err != nil {
-			c.t.Fatal(err)
+			c.T.Fatal(err)
 		}
 		h := fnv.New32()
 		fmt.Fprint(h, set.Params, set.Rung)
@@ -52,19 +52,19 @@ func (c *cluster) endTrial(k *wire.Task) {
 			r.Error, r.Cause = "the loss is no number", wire.CauseFatal
 		}
 	}
-	if out := c.apply(wire.CmdTaskResult, r); out.Code != wire.OK {
-		c.t.Fatal(out.Error)
+	if out := c.Apply(wire.CmdTaskResult, r); out.Code != wire.OK {
+		c.T.Fatal(out.Error)
 	}
 }
 
 // look applies the decisions of one call to Trials, and returns their number. Passing an empty map simulates a new
 // leader.
 func (c *cluster) look(last map[string]placement.StudyProgress) int {
-	c.t.Helper()
-	decisions := placement.Trials(c.s.Read(), last)
+	c.T.Helper()
+	decisions := placement.Trials(c.Store.Read(), last)
 	for _, d := range decisions {
-		if out := c.apply(d.Number, d.Body); out.Code != wire.OK {
-			c.t.Fatalf("a decision was refused: %s", out.Error)
+		if out := c.Apply(d.Number, d.Body); out.Code != wire.OK {
+			c.T.Fatalf("a decision was refused: %s", out.Error)
 		}
 	}
 	return len(decisions)
@@ -73,11 +73,11 @@ func (c *cluster) look(last map[string]placement.StudyProgress) int {
 // search formats a study for comparison. It lists each rung with its status and settings, and the study's inputs.
 func (c *cluster) search() string {
 	var lines []string
-	for _, s := range c.s.Read().Parts(nil, "j", jobfile.StudyStage) {
+	for _, s := range c.Store.Read().Parts(nil, "j", jobfile.StudyStage) {
 		lines = append(lines, fmt.Sprint(s.Name, " ", s.Status, " after ", s.After, " ", string(s.Settings)))
 	}
 	slices.Sort(lines)
-	s, _ := c.s.Read().Stage(nil, "j", jobfile.StudyStage)
+	s, _ := c.Store.Read().Stage(nil, "j", jobfile.StudyStage)
 	return strings.Join(append(lines, fmt.Sprint(s.Status, s.Inputs)), "\n")
 }
 
@@ -88,43 +88,43 @@ func submitted(t rapid.TB, spec jobfile.Spec, cores ...int) *cluster {
 		t.Fatal(err)
 	}
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	for k, n := range cores {
-		c.node(fmt.Sprint("w", k), n)
+		c.Node(fmt.Sprint("w", k), n)
 	}
-	c.submit("j", 0, stages...)
+	c.Submit("j", 0, stages...)
 	return c
 }
 
 // through runs a job to completion. pick chooses which running task ends next.
 func (c *cluster) through(maxTrials int, pick func(running []*wire.Task) (k *wire.Task, lost bool), last func() map[string]placement.StudyProgress) {
-	c.t.Helper()
+	c.T.Helper()
 	for step := 0; ; step++ {
 		for c.look(last()) > 0 {
 		}
-		c.decide()
-		c.now += 500
-		running := c.running()
+		c.Decide()
+		c.Now += 500
+		running := c.Running()
 		trials := 0
 		for _, k := range running {
 			if strings.HasPrefix(k.Stage, jobfile.StudyStage+".") {
 				trials++
 			}
 		}
-		if j, _ := c.s.Read().Job(nil, "j"); j.Status.Final() {
+		if j, _ := c.Store.Read().Job(nil, "j"); j.Status.Final() {
 			return
 		}
 		if trials > maxTrials {
-			c.t.Fatalf("%d trials run at once", trials)
+			c.T.Fatalf("%d trials run at once", trials)
 		}
 		if step > 2000 {
-			c.t.Fatal("the job does not end")
+			c.T.Fatal("the job does not end")
 		}
 		if len(running) == 0 {
 			continue // a task is waiting for its retry backoff
 		}
 		if k, lost := pick(running); lost {
-			c.apply(wire.CmdReleaseTasks, wire.ReleaseTasks{Tasks: []wire.TokenOf{{Task: k.ID, Token: k.Token}}, Cause: wire.CauseNode})
+			c.Apply(wire.CmdReleaseTasks, wire.ReleaseTasks{Tasks: []wire.TokenOf{{Task: k.ID, Token: k.Token}}, Cause: wire.CauseNode})
 		} else {
 			c.endTrial(k)
 		}
@@ -141,7 +141,7 @@ func TestStudy_RunsSameTrialsDespiteOrderingAndFailures(t *testing.T) {
 		alone := submitted(rt, spec, 1)
 		memory := map[string]placement.StudyProgress{}
 		alone.through(lag, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.StudyProgress { return memory })
-		j, _ := alone.s.Read().Job(nil, "j")
+		j, _ := alone.Store.Read().Job(nil, "j")
 		if j.Status != wire.Done {
 			rt.Fatalf("the job is %s: %s", j.Status, j.Reason)
 		}
@@ -188,9 +188,9 @@ func TestStudy_RaisingTrialCountKeepsEarlierTrials(t *testing.T) {
 
 func TestStudy_RunsSeveralTrialsOnOneMachine(t *testing.T) {
 	c := submitted(t, searchSpec(8, 3), 4)
-	for step := 0; len(c.s.Read().Parts(nil, "j", jobfile.StudyStage)) == 0; step++ {
-		c.decide()
-		for _, k := range c.running() {
+	for step := 0; len(c.Store.Read().Parts(nil, "j", jobfile.StudyStage)) == 0; step++ {
+		c.Decide()
+		for _, k := range c.Running() {
 			c.endTrial(k)
 		}
 		c.look(map[string]placement.StudyProgress{})
@@ -198,9 +198,9 @@ func TestStudy_RunsSeveralTrialsOnOneMachine(t *testing.T) {
 			t.Fatal("no trial was started")
 		}
 	}
-	c.decide()
+	c.Decide()
 	var seats []string
-	for _, k := range c.running() {
+	for _, k := range c.Running() {
 		if strings.HasPrefix(k.Stage, "tune.") {
 			seats = append(seats, fmt.Sprint(k.Stage, " ", k.Node, " ", k.Granted.Cores))
 		}
@@ -216,9 +216,9 @@ func TestStudy_TrialsIgnoreCacheOnlyIfWholeJobIsFresh(t *testing.T) {
 		spec.Fresh = fresh
 		c := submitted(t, spec, 2)
 		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.StudyProgress { return map[string]placement.StudyProgress{} })
-		c.must(wire.CmdRetryJob, wire.RetryJob{Job: "j", From: "tune"})
+		c.Must(wire.CmdRetryJob, wire.RetryJob{Job: "j", From: "tune"})
 		c.look(map[string]placement.StudyProgress{})
-		for _, s := range c.s.Read().Parts(nil, "j", "tune") {
+		for _, s := range c.Store.Read().Parts(nil, "j", "tune") {
 			if s.Fresh != fresh {
 				t.Errorf("of a job that is fresh %v, trial %s is %v", fresh, s.Name, s.Fresh)
 			}
@@ -229,14 +229,14 @@ func TestStudy_TrialsIgnoreCacheOnlyIfWholeJobIsFresh(t *testing.T) {
 func TestStudy_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 	c := submitted(t, searchSpec(3, 2), 2)
 	old := newCluster(t)
-	old.submit("j", 0, wire.Stage{Name: "tune", Kind: stagekind.Tune, Fan: true, Tasks: 1, Settings: c.settings("tune")})
-	if d := placement.Trials(old.s.Read(), map[string]placement.StudyProgress{}); len(d) != 0 {
+	old.Submit("j", 0, wire.Stage{Name: "tune", Kind: stagekind.Tune, Fan: true, Tasks: 1, Settings: c.settings("tune")})
+	if d := placement.Trials(old.Store.Read(), map[string]placement.StudyProgress{}); len(d) != 0 {
 		t.Errorf("%+v", d)
 	}
 }
 
 func (c *cluster) settings(stage string) json.RawMessage {
-	s, _ := c.s.Read().Stage(nil, "j", stage)
+	s, _ := c.Store.Read().Stage(nil, "j", stage)
 	return s.Settings
 }
 
@@ -246,12 +246,12 @@ func TestStudy_ClosesWithoutTrialsIfSettingsAreInvalid(t *testing.T) {
 	c := submitted(t, spec, 2)
 	var s *wire.Stage
 	for range 10 {
-		c.decide()
-		for _, k := range c.running() {
+		c.Decide()
+		for _, k := range c.Running() {
 			c.endTrial(k)
 		}
 		c.look(map[string]placement.StudyProgress{})
-		s, _ = c.s.Read().Stage(nil, "j", "tune")
+		s, _ = c.Store.Read().Stage(nil, "j", "tune")
 	}
 	if !s.Closed || s.Status != wire.Done || len(s.Inputs) != 0 {
 		t.Errorf("%+v", s)

@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	gocmp "github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"cohort/coordinator/cluster/state"
@@ -20,13 +18,9 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/seedtest"
-)
-
-const (
-	hour = int64(3600_000)
-	day  = 24 * hour
 )
 
 func berlin(t rapid.TB) *time.Location {
@@ -56,36 +50,27 @@ stages: [{name: only, kind: noop}]
 `, name, s.Cron, s.Zone, s.Catchup, s.Overlap, s.FinishBy)
 }
 
-func (c *cluster) must(n wire.Number, body any) wire.Outcome {
-	c.t.Helper()
-	out := c.apply(n, body)
-	if out.Code != wire.OK {
-		c.t.Fatalf("command %d: %s", n, out.Error)
-	}
-	return out
-}
-
 func (c *cluster) put(name string, when jobfile.ScheduleSpec) {
-	c.t.Helper()
+	c.T.Helper()
 	text := jobFile(name, when)
 	spec, err := jobfile.ParseSpec("", []byte(text))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	s := wire.Schedule{Name: name, Kind: spec.Kind, Spec: text, When: spec.Schedule.Filled()}
 	line, err := s.When.Line()
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
-	s.Next = line.Next(c.now)
-	c.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: s})
+	s.Next = line.Next(c.Now)
+	c.Must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: s})
 }
 
 func (c *cluster) schedule(name string) *wire.Schedule {
-	c.t.Helper()
-	s, ok := c.s.Read().Schedule(nil, name)
+	c.T.Helper()
+	s, ok := c.Store.Read().Schedule(nil, name)
 	if !ok {
-		c.t.Fatalf("no schedule %s", name)
+		c.T.Fatalf("no schedule %s", name)
 	}
 	return s
 }
@@ -127,11 +112,11 @@ func (l *simulation) logf(name, format string, args ...any) {
 func (l *simulation) lead() (next int64) {
 	for {
 		l.end()
-		v := l.s.Read()
-		decisions, wake := placement.Due(v, l.now)
+		v := l.Store.Read()
+		decisions, wake := placement.Due(v, l.Now)
 		next = wake
 		if len(decisions) == 0 {
-			decisions, _ = placement.Decide(v, l.now)
+			decisions, _ = placement.Decide(v, l.Now)
 		}
 		if len(decisions) == 0 {
 			return next
@@ -146,34 +131,34 @@ func (l *simulation) lead() (next int64) {
 // propose commits a decision. At random, the leader fails just before or after the commit, and a new leader with a
 // later clock makes the same decision again.
 func (l *simulation) propose(d scheduler.Decision) {
-	l.t.Helper()
+	l.T.Helper()
 	dies := l.chance != nil && d.Number >= wire.CmdPutSchedule && l.chance.IntN(4) == 0
 	if dies && l.chance.IntN(2) == 0 {
 		l.lost++
-		l.now += int64(l.chance.IntN(3000))
+		l.Now += int64(l.chance.IntN(3000))
 		return // the command never reached the log, so the next leader sees the same state
 	}
-	if out := l.apply(d.Number, d.Body); out.Code != wire.OK {
-		l.t.Fatalf("command %d, made from this state, was refused: %s", d.Number, out.Error)
+	if out := l.Apply(d.Number, d.Body); out.Code != wire.OK {
+		l.T.Fatalf("command %d, made from this state, was refused: %s", d.Number, out.Error)
 	}
 	if dies {
 		l.lost++
-		l.now += int64(l.chance.IntN(3000))
-		if out := l.apply(d.Number, d.Body); out.Code != wire.CodeConflict {
-			l.t.Fatalf("command %d was accepted twice: %+v", d.Number, out)
+		l.Now += int64(l.chance.IntN(3000))
+		if out := l.Apply(d.Number, d.Body); out.Code != wire.CodeConflict {
+			l.T.Fatalf("command %d was accepted twice: %+v", d.Number, out)
 		}
 	}
 }
 
 // end completes the tasks whose run time has elapsed.
 func (l *simulation) end() {
-	for _, k := range l.running() {
+	for _, k := range l.Running() {
 		at, ok := l.ends[k.ID]
 		if !ok {
-			j, _ := l.s.Read().Job(nil, k.Job)
-			l.ends[k.ID] = l.now + l.takes(j)
-		} else if at <= l.now {
-			l.apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token})
+			j, _ := l.Store.Read().Job(nil, k.Job)
+			l.ends[k.ID] = l.Now + l.takes(j)
+		} else if at <= l.Now {
+			l.Apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token})
 		}
 	}
 	l.look()
@@ -181,17 +166,17 @@ func (l *simulation) end() {
 
 // look logs the changes to scheduled runs and their jobs.
 func (l *simulation) look() {
-	v := l.s.Read()
+	v := l.Store.Read()
 	for _, s := range v.Schedules(nil) {
 		z, err := cron.Zone(s.When.Zone)
 		if err != nil {
-			l.t.Fatal(err)
+			l.T.Fatal(err)
 		}
 		beside := besides(v, s)
 		twice := map[int64]bool{}
 		for _, f := range append(slices.Clone(s.Runs), s.Waiting...) {
 			if twice[f.At] {
-				l.t.Fatalf("%s has two fates for %s: %+v", s.Name, cron.Text(f.At, z), s)
+				l.T.Fatalf("%s has two fates for %s: %+v", s.Name, cron.Text(f.At, z), s)
 			}
 			twice[f.At] = true
 		}
@@ -262,45 +247,45 @@ func besides(v *state.View, s *wire.Schedule) string {
 // until runs the simulation up to the given time.
 func (l *simulation) until(end int64) {
 	slices.SortStableFunc(l.script, func(a, b event) int { return cmp.Compare(a.at, b.at) })
-	for l.now < end {
-		for len(l.script) > 0 && l.script[0].at <= l.now {
+	for l.Now < end {
+		for len(l.script) > 0 && l.script[0].at <= l.Now {
 			e := l.script[0]
 			l.script = l.script[1:]
 			if e.do != nil {
 				e.do()
 			}
-			if e.down > l.now {
-				l.now = e.down
+			if e.down > l.Now {
+				l.Now = e.down
 			}
 		}
 		next := end
 		if wake := l.lead(); wake > 0 {
 			next = min(next, wake)
 		}
-		for _, k := range l.running() {
+		for _, k := range l.Running() {
 			next = min(next, l.ends[k.ID])
 		}
 		if len(l.script) > 0 {
 			next = min(next, l.script[0].at)
 		}
-		l.now = max(next, l.now)
+		l.Now = max(next, l.Now)
 	}
 }
 
 // once checks that every scheduled time in [from, to) is recorded exactly once, and that no other times are recorded.
 // The optional last arguments are the intervals in which the schedule was paused and nothing may be recorded.
 func (l *simulation) once(name string, from, to int64, but ...[2]int64) {
-	l.t.Helper()
+	l.T.Helper()
 	line, err := l.schedule(name).When.Line()
 	if err != nil {
-		l.t.Fatal(err)
+		l.T.Fatal(err)
 	}
 	fates := map[int64]int{}
 	for key := range l.seen {
 		if f := strings.Fields(key); f[0] == name && f[1] != wire.ByTrigger {
 			at, err := strconv.ParseInt(f[2], 10, 64)
 			if err != nil {
-				l.t.Fatal(err)
+				l.T.Fatal(err)
 			}
 			fates[at]++
 		}
@@ -313,30 +298,12 @@ func (l *simulation) once(name string, from, to int64, but ...[2]int64) {
 			}
 		}
 		if fates[at] != want {
-			l.t.Errorf("%s: the firing for %s has %d fates, want %d", name, cron.Stamp(at), fates[at], want)
+			l.T.Errorf("%s: the firing for %s has %d fates, want %d", name, cron.Stamp(at), fates[at], want)
 		}
 		delete(fates, at)
 	}
 	for at := range fates {
-		l.t.Errorf("%s: %s is no firing", name, cron.Stamp(at))
-	}
-}
-
-// golden compares text with a golden file; COHORT_UPDATE=1 updates it.
-func golden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if os.Getenv("COHORT_UPDATE") != "" {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d := gocmp.Diff(string(want), got); d != "" {
-		t.Errorf("%s (COHORT_UPDATE=1 rewrites it): %s", path, d)
+		l.T.Errorf("%s: %s is no firing", name, cron.Stamp(at))
 	}
 }
 
@@ -364,9 +331,9 @@ func yearOf(t *testing.T, seed uint64) {
 		chance = rand.New(rand.NewPCG(seed, 7))
 	}
 	c := newCluster(t)
-	c.now = moment(t, "2026-01-01 00:00")
-	c.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-	c.node("a", 20)
+	c.Now = moment(t, "2026-01-01 00:00")
+	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.Node("a", 20)
 	long := map[string]int64{"2026-05-03 02:30": 10 * day, "2026-06-07 02:30": 24 * day}
 	l := newSimulation(c, chance, func(j *wire.Job) int64 {
 		if strings.Contains(j.ID, "-b") {
@@ -402,14 +369,14 @@ func yearOf(t *testing.T, seed uint64) {
 		{at: moment(t, "2026-02-06 00:00"), down: moment(t, "2026-02-24 12:00")}, // misses three runs
 		{at: moment(t, "2026-03-28 20:00"), down: moment(t, "2026-03-29 09:00")}, // misses the run at the start of daylight saving time
 		{at: pause[0], do: each(func(name string) {
-			c.must(wire.CmdSetSchedule, wire.SetSchedule{Name: name, Paused: true})
+			c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: name, Paused: true})
 		})},
 		{at: pause[1], do: each(func(name string) {
 			line, err := c.schedule(name).When.Line()
 			if err != nil {
 				t.Fatal(err)
 			}
-			c.must(wire.CmdSetSchedule, wire.SetSchedule{Name: name, Next: line.Next(c.now)})
+			c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: name, Next: line.Next(c.Now)})
 		})},
 		{at: moment(t, "2026-09-09 12:00"), do: each(func(name string) {
 			s, trigger := c.schedule(name), wire.TriggerSchedule{Schedule: name, At: moment(t, "2026-09-09 12:00")}
@@ -417,7 +384,7 @@ func yearOf(t *testing.T, seed uint64) {
 			if trigger.Job, trigger.Stages, err = placement.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel}); err != nil {
 				t.Fatal(err)
 			}
-			c.must(wire.CmdTriggerSchedule, trigger)
+			c.Must(wire.CmdTriggerSchedule, trigger)
 		})},
 		{at: moment(t, "2026-09-30 12:00"), do: func() {
 			s := c.schedule("last")
@@ -427,7 +394,7 @@ func yearOf(t *testing.T, seed uint64) {
 				t.Fatal(err)
 			}
 			times := line.Between(from, to, 100)
-			c.must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
+			c.Must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
 				Schedule: s.Name, Kind: s.Kind, Priority: placement.BackfillPriority(s.Priority), Spec: s.Spec,
 				Cron: s.When.Cron, Zone: s.When.Zone, From: from, To: to, Parallel: 2, Total: len(times), Next: times[0],
 			}})
@@ -437,9 +404,9 @@ func yearOf(t *testing.T, seed uint64) {
 	l.until(end)
 	for _, name := range names {
 		l.once(name, moment(t, "2026-01-01 00:00"), end, pause)
-		golden(t, "year-"+name+".txt", strings.Join(l.lines[name], "\n")+"\n")
+		schedulertest.Golden(t, "year-"+name+".txt", strings.Join(l.lines[name], "\n")+"\n")
 	}
-	b := c.s.Read().Backfills(nil, "last")[0]
+	b := c.Store.Read().Backfills(nil, "last")[0]
 	if b.Status != wire.Done || b.Done != b.Total || b.Total != 10 {
 		t.Errorf("the backfill: %+v", b)
 	}

@@ -1,0 +1,36 @@
+package schedulertest
+
+import (
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+// ReKTFile is the job file of a pipeline that trains ReKT.
+const ReKTFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
+
+// SubmitAsCLI submits a job file with its defaults written out, as the CLI does.
+func SubmitAsCLI(t *testing.T, file string, level int) placement.Submission {
+	t.Helper()
+	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := spec.Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := placement.Submit(text, placement.Run{Level: level})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// SubmitPipeline returns the stages of a pipeline that has further keys.
+func SubmitPipeline(t *testing.T, level int, keys string) []wire.Stage {
+	t.Helper()
+	return SubmitAsCLI(t, "name: p\nkind: pipeline\nsource: {kind: attempts}\nmodel: {kind: rekt}\n"+keys, level).Stages
+}
