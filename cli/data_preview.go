@@ -16,7 +16,7 @@ import (
 	"unicode"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -65,8 +65,8 @@ func importInto(ctx context.Context, spec jobfile.Spec, put putFunc) (preview im
 	if err := resolveFiles(ctx, &spec, "", func(path string, pack bool) (string, error) { return files.add(ctx, path, pack) }); err != nil {
 		return preview, err
 	}
-	run := placement.Run{At: time.Now().UnixMilli(), Level: wire.FeatureLevel}
-	stages, err := placement.Expand(spec, run)
+	run := expand.Run{At: time.Now().UnixMilli(), Level: wire.FeatureLevel}
+	stages, err := expand.Stages(spec, run)
 	if err != nil {
 		return preview, err
 	}

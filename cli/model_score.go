@@ -16,7 +16,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	protocol "cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/settings"
@@ -163,7 +163,7 @@ func trainingSpecOf(ctx context.Context, api *client.Client, v *wire.ModelVersio
 	if err != nil {
 		return jobfile.Spec{}, err
 	}
-	spec, _, err := placement.ParseStored(&j.Job)
+	spec, _, err := expand.ParseStored(&j.Job)
 	return spec, err
 }
 

@@ -17,7 +17,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -119,8 +119,8 @@ func (c *dividedCluster) addWeek(duplicates int) {
 // submit starts a run. If divide is true, it divides the stages that the state divides from wire.MinDividedEvents events on.
 func (c *dividedCluster) submit(workers int, divide bool) {
 	c.t.Helper()
-	run := placement.Run{At: time.Now().UnixMilli(), Level: wire.FeatureLevel, State: c.view()}
-	s, err := placement.Submit(fmt.Sprintf(dividedJob, c.lakeDir, workers, c.keys), run)
+	run := expand.Run{At: time.Now().UnixMilli(), Level: wire.FeatureLevel, State: c.view()}
+	s, err := expand.Submit(fmt.Sprintf(dividedJob, c.lakeDir, workers, c.keys), run)
 	c.must(err)
 	for k := range s.Stages {
 		stage := &s.Stages[k]

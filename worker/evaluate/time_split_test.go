@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -95,7 +95,7 @@ func timedStages(r *round, lines string) []wire.Stage {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	stages, err := placement.Expand(spec.WithCurrentRules(), placement.Run{Level: wire.FeatureLevel})
+	stages, err := expand.Stages(spec.WithCurrentRules(), expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		r.t.Fatal(err)
 	}

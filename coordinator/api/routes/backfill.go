@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
@@ -57,7 +58,7 @@ func (a *api) newBackfill(r *http.Request, q wire.BackfillRequest) (b wire.Backf
 		return b, nil, err
 	}
 	view := a.State.Read()
-	if _, err := placement.Submit(b.Spec, placement.Run{At: b.Next, Backfill: true, Level: view.Level(), State: view}); err != nil {
+	if _, err := expand.Submit(b.Spec, expand.Run{At: b.Next, Backfill: true, Level: view.Level(), State: view}); err != nil {
 		return b, nil, service.Invalid("the runs of the backfill cannot start: %v", err)
 	}
 	return b, times, nil

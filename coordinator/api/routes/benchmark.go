@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -32,7 +32,7 @@ func (a *api) submitBenchmark(r *http.Request, q wire.BenchmarkRequest) (wire.Su
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
-	stages, err := placement.BenchmarkStages(s.Stages, q)
+	stages, err := expand.BenchmarkStages(s.Stages, q)
 	if err != nil {
 		return wire.SubmitReply{}, service.Invalid("%v", err)
 	}
@@ -45,15 +45,15 @@ func (a *api) submitBenchmark(r *http.Request, q wire.BenchmarkRequest) (wire.Su
 }
 
 // expandBenchmark returns the job file of a benchmark job, with all stages that an ordinary run of that file would have.
-func (a *api) expandBenchmark(ctx context.Context, q wire.BenchmarkRequest, run placement.Run) (placement.Submission, error) {
-	text, err := placement.BenchmarkFile(q)
+func (a *api) expandBenchmark(ctx context.Context, q wire.BenchmarkRequest, run expand.Run) (expand.Submission, error) {
+	text, err := expand.BenchmarkFile(q)
 	if err != nil {
-		return placement.Submission{}, service.Invalid("%v", err)
+		return expand.Submission{}, service.Invalid("%v", err)
 	}
 	if q.Input == "" {
 		return a.expandJobFile(ctx, text, run)
 	}
-	s, err := placement.ExpandStored(text, run)
+	s, err := expand.SubmitStored(text, run)
 	if err != nil {
 		return s, service.Invalid("%v", err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -138,7 +138,7 @@ func (a *api) startReplicas(r *http.Request, q wire.DeployRequest, rollback bool
 	if c.Admin, err = a.isAdmin(r); err != nil {
 		return wire.Outcome{}, err
 	}
-	if c.Job, c.Stages, err = placement.Serve(version, public, q.Spec, a.newJobID(wire.ServeName(model, version.Version))); err != nil {
+	if c.Job, c.Stages, err = expand.Serve(version, public, q.Spec, a.newJobID(wire.ServeName(model, version.Version))); err != nil {
 		return wire.Outcome{}, err
 	}
 	return a.propose(r, wire.CmdStartDeployment, c)

@@ -5,7 +5,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
@@ -39,7 +39,7 @@ func (a *api) productionStart(ctx context.Context, model string, spec jobfile.De
 	if err != nil || service.CheckServable(ctx, a.Blobs, version, "deployed") != nil {
 		return nil
 	}
-	job, stages, err := placement.Serve(version, public, spec, a.newJobID(wire.ServeName(model, version.Version)))
+	job, stages, err := expand.Serve(version, public, spec, a.newJobID(wire.ServeName(model, version.Version)))
 	if err != nil {
 		return nil
 	}
@@ -63,6 +63,6 @@ func scheduledSettings(v *state.View, job, model string) (jobfile.DeploySpec, bo
 
 // parseIfRegisters parses a stored job file, and reports whether it registers versions of a model.
 func parseIfRegisters(text, model string) (jobfile.Spec, bool) {
-	spec, _, err := placement.ParseStored(&wire.Job{Spec: text})
+	spec, _, err := expand.ParseStored(&wire.Job{Spec: text})
 	return spec, err == nil && spec.Register.Model == model
 }

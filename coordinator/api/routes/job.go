@@ -18,7 +18,7 @@ import (
 	"cohort/coordinator/cluster/memory"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/stagekind"
@@ -84,14 +84,14 @@ func (a *api) jobRoutes() []route.Route {
 // immediateRun returns the current time and feature level, for a job that is being submitted. In a new cluster, it fails
 // until the feature level is set, because the level selects the version of each stage and therefore affects the job's
 // results.
-func (a *api) immediateRun() (placement.Run, error) {
+func (a *api) immediateRun() (expand.Run, error) {
 	v := a.State.Read()
-	return placement.Run{At: a.Now().UnixMilli(), Level: v.Level(), State: v}, service.CheckStarted(v)
+	return expand.Run{At: a.Now().UnixMilli(), Level: v.Level(), State: v}, service.CheckStarted(v)
 }
 
 // parseAndExpand returns the specification and the stages of a new job's file.
-func parseAndExpand(text string, run placement.Run) (placement.Submission, error) {
-	s, err := placement.Submit(text, run)
+func parseAndExpand(text string, run expand.Run) (expand.Submission, error) {
+	s, err := expand.Submit(text, run)
 	if err != nil {
 		return s, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
 	}
@@ -99,7 +99,7 @@ func parseAndExpand(text string, run placement.Run) (placement.Submission, error
 }
 
 // expandJobFile is like parseAndExpand, but also checks that the job's files and datasets exist.
-func (a *api) expandJobFile(ctx context.Context, text string, run placement.Run) (placement.Submission, error) {
+func (a *api) expandJobFile(ctx context.Context, text string, run expand.Run) (expand.Submission, error) {
 	s, err := parseAndExpand(text, run)
 	if err != nil {
 		return s, err

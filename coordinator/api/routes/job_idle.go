@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -60,7 +60,7 @@ func (u workerUse) isLimitedByMaxWorkers() bool {
 	if !u.isLarge || u.running != u.maxWorkers || gainsNothing {
 		return false
 	}
-	isDivisible := placement.CanDivide(s) && u.maxWorkers < placement.MaxDividedTasks(s.Kind, u.level)
+	isDivisible := expand.CanDivide(s) && u.maxWorkers < expand.MaxDividedTasks(s.Kind, u.level)
 	return s.Kind == stagekind.Train || isDivisible
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -30,7 +30,7 @@ func (a *api) reproduceVersion(r *http.Request, q wire.ReproduceRequest) (wire.S
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
-	spec, erased, err := placement.ParseStored(made)
+	spec, erased, err := expand.ParseStored(made)
 	if err != nil {
 		return wire.SubmitReply{}, service.Invalid("%v", err)
 	}
@@ -39,7 +39,7 @@ func (a *api) reproduceVersion(r *http.Request, q wire.ReproduceRequest) (wire.S
 			"deleted because it contained answers of erased students"}
 	}
 	m.Extraction = view.ExtractionOf(v, m.Extraction)
-	stages, err := placement.Reproduce(spec, placement.OriginalRun(view, made), m, v.Manifest)
+	stages, err := expand.Reproduce(spec, expand.OriginalRun(view, made), m, v.Manifest)
 	if err != nil {
 		return wire.SubmitReply{}, service.Invalid("%v", err)
 	}

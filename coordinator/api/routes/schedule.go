@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
@@ -174,7 +175,7 @@ func (a *api) triggerSchedule(r *http.Request) (wire.TriggerReply, error) {
 	}
 	c := wire.TriggerSchedule{Schedule: s.Name, At: a.Now().UnixMilli()}
 	v := a.State.Read()
-	run := placement.Run{Level: v.Level(), State: v}
+	run := expand.Run{Level: v.Level(), State: v}
 	if c.Job, c.Stages, err = placement.RunOf(s, wire.Firing{At: c.At, By: wire.ByTrigger}, run); err != nil {
 		return wire.TriggerReply{}, service.Invalid("%v", err)
 	}

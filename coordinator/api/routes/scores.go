@@ -10,7 +10,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -25,7 +25,7 @@ func checkScoredModel(v *state.View, spec jobfile.Spec) error {
 	if !spec.Scores() || (name == spec.Register.Model && (spec.Register.Promote || hasVersion)) {
 		return nil
 	}
-	version, ok := v.ScoredVersion(placement.ScoreSettings(spec))
+	version, ok := v.ScoredVersion(expand.ScoreSettings(spec))
 	switch {
 	case !ok:
 		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("score.model: %s does not exist or has no version in production: list the models with \"cohort model list\"", spec.Score.Model)}

@@ -10,7 +10,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -34,7 +34,7 @@ func (l *log) fedSubmission(r fedRun) wire.SubmitJob {
 	l.t.Helper()
 	const file = "name: %s\nkind: pipeline\nsource: {kind: lake, lake: {url: /logs}}\nregister: {model: rasch}\n%s"
 	name, _, _ := strings.Cut(r.id, "-")
-	s, err := placement.Submit(fmt.Sprintf(file, name, r.keys), placement.Run{At: l.now, Level: l.s.Read().Level(), Backfill: r.backfill})
+	s, err := expand.Submit(fmt.Sprintf(file, name, r.keys), expand.Run{At: l.now, Level: l.s.Read().Level(), Backfill: r.backfill})
 	if err != nil {
 		l.t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 )
@@ -88,9 +89,9 @@ func (g *generator) retrain() {
 		if !ok {
 			g.t.Fatalf("job %s, which created %s@%d, was deleted", old.Job, old.Model, old.Version)
 		}
-		spec, _, err := placement.ParseStored(j)
+		spec, _, err := expand.ParseStored(j)
 		g.check(err)
-		c, err := placement.Retrain(v, old, wire.ModelManifest{Model: old.Model, Spec: spec.Model, Train: spec.Train})
+		c, err := expand.Retrain(v, old, wire.ModelManifest{Model: old.Model, Spec: spec.Model, Train: spec.Train})
 		g.check(err)
 		g.propose(wire.CmdRetrainModel, c)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -38,8 +39,8 @@ func (g *generator) drawJobName() string { return draw(g, "nightly", "weekly") }
 
 func (g *generator) drawJob() *wire.Job { return drawRecord(g, g.view().Jobs(nil, 0)) }
 
-func (g *generator) currentRun() placement.Run {
-	return placement.Run{At: g.now, Level: g.view().Level(), State: g.view()}
+func (g *generator) currentRun() expand.Run {
+	return expand.Run{At: g.now, Level: g.view().Level(), State: g.view()}
 }
 
 func (g *generator) submitJob() {
@@ -47,7 +48,7 @@ func (g *generator) submitJob() {
 		g.request(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: g.newID("gang")}, Stages: []wire.Stage{gang(2)}})
 		return
 	}
-	s, err := placement.Submit(g.drawJobFile(g.drawJobName()), g.currentRun())
+	s, err := expand.Submit(g.drawJobFile(g.drawJobName()), g.currentRun())
 	g.check(err)
 	j := wire.Job{ID: g.newID("job"), Name: s.Spec.Name, Kind: s.Spec.Kind, Spec: s.Text, SpecHash: s.Hash()}
 	if g.oneIn(15) { // the command is refused after it has stored the other stages

@@ -5,6 +5,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -17,7 +18,7 @@ const roundMillis = state.MaxPause
 func (g *generator) runLeader() {
 	g.now += roundMillis
 	g.proposeAll(placement.ResumeWorkers(g.view(), g.now))
-	g.proposeAll(placement.Trials(g.view(), map[string]placement.StudyProgress{}))
+	g.proposeAll(expand.Trials(g.view(), map[string]expand.StudyProgress{}))
 	noTraffic := func(string) map[int]wire.LiveStats { return nil }
 	rollouts, _, _ := placement.Rollout(g.view(), g.now, noTraffic, placement.Health{})
 	g.proposeAll(rollouts)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 )
 
@@ -101,7 +101,7 @@ func (g *generator) importModel() {
 // deploymentOf returns the command that starts the replicas of a version.
 func (g *generator) deploymentOf(v *wire.ModelVersion, spec jobfile.DeploySpec) wire.StartDeployment {
 	_, key := signer()
-	j, stages, err := placement.Serve(v, key.Public, spec, g.newID("serve"))
+	j, stages, err := expand.Serve(v, key.Public, spec, g.newID("serve"))
 	g.check(err)
 	return wire.StartDeployment{Model: v.Model, Version: v.Version, Spec: spec, Job: j, Stages: stages}
 }

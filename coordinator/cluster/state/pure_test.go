@@ -11,10 +11,15 @@ import (
 	"testing"
 )
 
-// The state and placement packages are deterministic: time, randomness and I/O must be passed in as arguments.
+// The state and scheduling packages are deterministic: time, randomness and I/O must be passed in as arguments.
 func TestStateAndPlacement_UseNoClockRandomnessOrIO(t *testing.T) {
 	banned := []string{"time", "os", "net", "math/rand", "math/rand/v2", "crypto/rand", "net/http", "syscall"}
-	for _, dir := range []string{".", "../feedrule", "../../scheduler/placement"} {
+	dirs := []string{
+		".", "../feedrule", "../../scheduler",
+		"../../scheduler/placement",
+		"../../scheduler/expand",
+	}
+	for _, dir := range dirs {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %d files, %v", dir, len(files), err)

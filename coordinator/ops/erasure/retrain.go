@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -60,7 +61,7 @@ func (s *Service) submitRetraining(ctx context.Context, v *state.View, old *wire
 	if err != nil {
 		return err
 	}
-	c, err := placement.Retrain(v, old, m)
+	c, err := expand.Retrain(v, old, m)
 	if err != nil {
 		return err
 	}

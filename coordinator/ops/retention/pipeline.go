@@ -7,7 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -18,7 +18,7 @@ type parsedFiles map[string]*jobfile.Spec
 // parse returns the settings of a stored job file. An invalid file has none, so it causes no deletion.
 func (files parsedFiles) parse(text string) *jobfile.Spec {
 	if files[text] == nil {
-		spec, _, err := placement.ParseStored(&wire.Job{Spec: text})
+		spec, _, err := expand.ParseStored(&wire.Job{Spec: text})
 		if err != nil {
 			spec = jobfile.Spec{}
 		}
@@ -154,7 +154,7 @@ func (p limitedPipeline) jobsOfDeletedVersions() (jobs []*wire.Job) {
 func scoredVersions(v *state.View, files parsedFiles) map[wire.VersionRef]bool {
 	scored := map[wire.VersionRef]bool{}
 	for _, s := range v.Schedules(nil) {
-		settings := placement.ScoreSettings(*files.parse(s.Spec))
+		settings := expand.ScoreSettings(*files.parse(s.Spec))
 		if version, ok := v.ScoredVersion(settings); ok {
 			scored[wire.VersionRef{Model: version.Model, Version: version.Version}] = true
 		}

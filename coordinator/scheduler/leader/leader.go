@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
@@ -83,7 +84,7 @@ func (l *loop) run(ctx context.Context) {
 	due := time.NewTimer(time.Hour)
 	defer due.Stop()
 	defer l.leader.stop()
-	studies := map[string]placement.StudyProgress{} // kept between calls of placement.Trials
+	studies := map[string]expand.StudyProgress{} // kept between calls of expand.Trials
 	rounds := placement.Rounds{}
 	isTick := false
 	for {
@@ -146,7 +147,7 @@ func withoutTimer(f func(context.Context)) decideStep {
 
 // decide proposes the commands that are due. It returns the maximum time until the next call, or 0 for no limit.
 // During a rest, it only expires leases.
-func (l *loop) decide(ctx context.Context, isResting bool, studies map[string]placement.StudyProgress, rounds placement.Rounds) (wait time.Duration) {
+func (l *loop) decide(ctx context.Context, isResting bool, studies map[string]expand.StudyProgress, rounds placement.Rounds) (wait time.Duration) {
 	steps := []decideStep{
 		withoutTimer(l.expireLeases),
 		withoutTimer(l.resumeWorkers),
@@ -271,8 +272,8 @@ func (l *loop) limitGrowth(ctx context.Context) {
 }
 
 // extendStudies proposes the next trials of running studies, and ends the studies that are complete.
-func (l *loop) extendStudies(ctx context.Context, studies map[string]placement.StudyProgress) {
-	decisions := placement.Trials(l.State.Read(), studies)
+func (l *loop) extendStudies(ctx context.Context, studies map[string]expand.StudyProgress) {
+	decisions := expand.Trials(l.State.Read(), studies)
 	l.proposeAll(ctx, decisions)
 }
 

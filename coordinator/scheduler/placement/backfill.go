@@ -4,6 +4,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cron"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 )
 
@@ -62,7 +63,7 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 		c.Next = following
 	}
 
-	run := Run{At: c.At, Backfill: true, Level: v.Level(), State: v}
+	run := expand.Run{At: c.At, Backfill: true, Level: v.Level(), State: v}
 	c.Job, c.Stages, err = expandJob(backfillJob(b, c.At), run)
 	if err != nil {
 		c.Error = err.Error()

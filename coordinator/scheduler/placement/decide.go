@@ -1,3 +1,5 @@
+// Package placement decides which workers run which tasks, and which tasks train together. Its decisions are pure
+// functions of a state.View and arguments such as the current time. The leader proposes the commands that they return.
 package placement
 
 import (

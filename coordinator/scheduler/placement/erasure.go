@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 )
 
@@ -119,7 +120,7 @@ func baseNameOr(name, otherwise string) string {
 // VerificationJobFile returns a job file that reproduces a version's weights from the events in the file RemainingEvents. The
 // argument original is the job that trained the version, and m is the version's manifest.
 func VerificationJobFile(original *wire.Job, m wire.ModelManifest) (string, error) {
-	spec, _, err := ParseStored(original)
+	spec, _, err := expand.ParseStored(original)
 	if err != nil {
 		return "", err
 	}

@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -240,7 +241,7 @@ func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (scheduler.Dec
 		c.Stop = run.ID
 	}
 	var err error
-	c.Job, c.Stages, err = RunOf(s, first, Run{Level: v.Level(), State: v})
+	c.Job, c.Stages, err = RunOf(s, first, expand.Run{Level: v.Level(), State: v})
 	if err != nil {
 		c.Error = err.Error()
 	}
@@ -249,7 +250,7 @@ func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (scheduler.Dec
 
 // RunOf returns the job and the stages of a scheduled run. The job ID consists of the schedule's name and the scheduled
 // time, so that a run cannot start twice. The time of f replaces run.At.
-func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, error) {
+func RunOf(s *wire.Schedule, f wire.Firing, run expand.Run) (wire.Job, []wire.Stage, error) {
 	prefix := ""
 	if f.By == wire.ByTrigger {
 		prefix = "t" // distinguishes a manual run from a regular run at the same time
@@ -271,8 +272,8 @@ func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, er
 
 // expandJob parses the job's file and returns the job with its stages. If Submit adds defaults or exclusions to the
 // file, the returned job has the new text and hash.
-func expandJob(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
-	s, err := Submit(j.Spec, run)
+func expandJob(j wire.Job, run expand.Run) (wire.Job, []wire.Stage, error) {
+	s, err := expand.Submit(j.Spec, run)
 	if err != nil {
 		return j, nil, err
 	}

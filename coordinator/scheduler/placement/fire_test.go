@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -398,7 +399,7 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 				c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.Now, s.Last))}[s.Paused]})
 			case "trigger":
 				q := wire.TriggerSchedule{Schedule: "s", At: c.Now}
-				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.Now, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel})
+				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.Now, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel})
 				c.Apply(wire.CmdTriggerSchedule, q)
 			case "put":
 				put()
@@ -462,11 +463,11 @@ func (c *cluster) promise(settled map[string]int64) {
 }
 
 func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
-	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
+	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}, wire.Firing{At: 1}, expand.Run{Level: stagekind.ReliablePredictions})
 	if err != nil {
 		t.Fatal(err)
 	}
-	stored, _, err := placement.ParseStored(&j)
+	stored, _, err := expand.ParseStored(&j)
 	if err != nil || stored.Train.FirstAnswers != jobfile.FirstAnswersIncluded {
 		t.Errorf("got train.first_answers %q, %v; want %q", stored.Train.FirstAnswers, err, jobfile.FirstAnswersIncluded)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -28,7 +28,7 @@ func trainingStage(t *testing.T, set ...string) wire.Stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stages, err := placement.Expand(spec, placement.Run{Level: wire.FeatureLevel})
+	stages, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -38,7 +38,7 @@ func (c *cluster) train(job, dataset string) {
 	c.T.Helper()
 	spec := jobfile.DefaultSpec()
 	spec.Name, spec.Kind, spec.Data.Events, spec.Train.Workers = job, "train", "dataset:"+dataset, jobfile.Workers{Min: 1, Max: 1}
-	stages, err := placement.Expand(spec, placement.Run{Level: c.Store.Read().Level()})
+	stages, err := expand.Stages(spec, expand.Run{Level: c.Store.Read().Level()})
 	if err != nil {
 		c.T.Fatal(err)
 	}

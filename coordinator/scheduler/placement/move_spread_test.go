@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -37,7 +38,7 @@ func (p *platform) deploy(course, version, replicas int, cacheMB int64) {
 	spec := jobfile.DefaultDeploy()
 	spec.Replicas = replicas
 	spec.CacheMB = cacheMB
-	job, stages, err := placement.Serve(v, p.Public.Public, spec, id)
+	job, stages, err := expand.Serve(v, p.Public.Public, spec, id)
 	if err != nil {
 		p.T.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -26,7 +27,7 @@ func TestDecide_RunsDiamondGraphAlongsideService(t *testing.T) {
 		bottom.After = append(bottom.After, name)
 	}
 	spec.Stages = append([]jobfile.GraphNode{bottom}, spec.Stages...) // the job file may list stages in any order
-	stages, err := placement.Expand(spec, placement.Run{})
+	stages, err := expand.Stages(spec, expand.Run{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -53,7 +54,7 @@ func isRetraining(v *state.View, model string) bool {
 // wasRetrained reports whether a job has had its chance to replace a production version, using the version's current
 // remaining data. Another job would then end in the same way.
 func wasRetrained(v *state.View, old *wire.ModelVersion) bool {
-	if !strings.HasPrefix(old.Remaining.Job, retrainingPrefix(old)) {
+	if !strings.HasPrefix(old.Remaining.Job, expand.RetrainingPrefix(old)) {
 		return false
 	}
 	if v.Level() < featurelevel.SafeRetraining {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -48,7 +49,7 @@ func endRetraining(h *schedulertest.Traffic, r wire.TaskResult) (job string) {
 	if len(due) != 1 {
 		h.T.Fatalf("%d retrainings are due, want 1", len(due))
 	}
-	c, err := placement.Retrain(h.Store.Read(), due[0], wire.ModelManifest{})
+	c, err := expand.Retrain(h.Store.Read(), due[0], wire.ModelManifest{})
 	if err != nil {
 		h.T.Fatal(err)
 	}
@@ -85,7 +86,7 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 			h.Must(wire.CmdStopDeployment, wire.StopDeployment{Model: schedulertest.Rasch})
 		},
 		"strict margin": func(h *schedulertest.Traffic) {
-			c, _ := placement.Retrain(h.Store.Read(), placement.DueRetrainings(h.Store.Read(), h.Now)[0], wire.ModelManifest{})
+			c, _ := expand.Retrain(h.Store.Read(), placement.DueRetrainings(h.Store.Read(), h.Now)[0], wire.ModelManifest{})
 			c.Stages = []wire.Stage{{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: []byte(`{"margin":0.005}`)}}
 			h.Must(wire.CmdRetrainModel, c)
 			h.Finishes(c.Job.ID, "evaluate", wire.TaskResult{Error: "failed", Cause: wire.CauseGate})

@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/settings"
@@ -66,7 +67,7 @@ func sharesHistoriesWithStarter(v *state.View, old *wire.ModelVersion) bool {
 	if !ok {
 		return false
 	}
-	spec, _, err := ParseStored(j)
+	spec, _, err := expand.ParseStored(j)
 	return err == nil && spec.Source.Kind == settings.Attempts && !spec.HasHistory()
 }
 
@@ -88,7 +89,7 @@ func fallBack(v *state.View, old, starter *wire.ModelVersion) (scheduler.Decisio
 	if !ok {
 		return scheduler.Decision{}, fmt.Errorf("the signing key %s of %s@%d is unknown", starter.Key, starter.Model, starter.Version)
 	}
-	job, stages, err := Serve(starter, key.Public, d.Spec, fallbackJobID(old))
+	job, stages, err := expand.Serve(starter, key.Public, d.Spec, fallbackJobID(old))
 	return scheduler.Decision{Number: wire.CmdStartDeployment, Body: wire.StartDeployment{
 		Model: old.Model, Version: starter.Version, Spec: d.Spec, Auto: true, Rollback: true, Reason: reason,
 		Job: job, Stages: stages, CheckIndex: d.ModifyIndex,

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -21,7 +22,7 @@ func submitRetraining(h *schedulertest.Traffic) string {
 	h.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "weekly", Spec: schedulertest.Weekly}, Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}}})
 	old := *due[0]
 	old.Job = "weekly"
-	c, err := placement.Retrain(h.Store.Read(), &old, wire.ModelManifest{})
+	c, err := expand.Retrain(h.Store.Read(), &old, wire.ModelManifest{})
 	if err != nil {
 		h.T.Fatal(err)
 	}

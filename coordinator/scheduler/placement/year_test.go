@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
@@ -381,7 +382,7 @@ func yearOf(t *testing.T, seed uint64) {
 		{at: moment(t, "2026-09-09 12:00"), do: each(func(name string) {
 			s, trigger := c.schedule(name), wire.TriggerSchedule{Schedule: name, At: moment(t, "2026-09-09 12:00")}
 			var err error
-			if trigger.Job, trigger.Stages, err = placement.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, placement.Run{Level: wire.FeatureLevel}); err != nil {
+			if trigger.Job, trigger.Stages, err = placement.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel}); err != nil {
 				t.Fatal(err)
 			}
 			c.Must(wire.CmdTriggerSchedule, trigger)

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
 )
 
@@ -12,7 +12,7 @@ import (
 const ReKTFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
 
 // SubmitAsCLI submits a job file with its defaults written out, as the CLI does.
-func SubmitAsCLI(t *testing.T, file string, level int) placement.Submission {
+func SubmitAsCLI(t *testing.T, file string, level int) expand.Submission {
 	t.Helper()
 	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
 	if err != nil {
@@ -22,7 +22,7 @@ func SubmitAsCLI(t *testing.T, file string, level int) placement.Submission {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := placement.Submit(text, placement.Run{Level: level})
+	s, err := expand.Submit(text, expand.Run{Level: level})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -101,7 +102,7 @@ func (h *Traffic) Start(version int, spec jobfile.DeploySpec) wire.Outcome {
 	if !ok {
 		h.T.Fatalf("no version %d", version)
 	}
-	job, stages, err := placement.Serve(v, h.Public.Public, spec, fmt.Sprintf("serve%d-%d", version, h.Index))
+	job, stages, err := expand.Serve(v, h.Public.Public, spec, fmt.Sprintf("serve%d-%d", version, h.Index))
 	if err != nil {
 		h.T.Fatal(err)
 	}

@@ -1,0 +1,54 @@
+package expand
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// graphNodes returns the stages that a job file lists. It adds a dependency on each stage whose outputs a stage reads.
+func graphNodes(spec jobfile.Spec) []jobfile.GraphNode {
+	names := spec.StageNames()
+	nodes := make([]jobfile.GraphNode, len(spec.Stages))
+	for k, n := range spec.Stages {
+		n.After = names.Waits(n)
+		nodes[k] = n
+	}
+	return nodes
+}
+
+// setLimits sets a stage's retries and timeout.
+func setLimits(s *wire.Stage, n jobfile.GraphNode) (err error) {
+	s.Retries = taskRetries
+	if n.Retries != 0 {
+		s.Retries = max(0, n.Retries) // a negative value disables retries
+	}
+	s.Timeout, err = n.LimitMS()
+	return err
+}
+
+// execStage configures a stage that runs a command. The result is cached only if the stage has both inputs and outputs.
+// A command without outputs runs for its side effects, and a command without inputs may depend on external state.
+func execStage(s *wire.Stage, e jobfile.ExecSpec, run Run) error {
+	text, err := json.Marshal(wire.ExecSettings{
+		Command: e.Command, Outputs: e.Outputs, Env: e.Env, MemoryMB: e.MemoryMB,
+	})
+	if err != nil {
+		return fmt.Errorf("stage %s: %w", s.Name, err)
+	}
+	s.Settings = text
+	s.Resources.MemoryMB = int64(e.MemoryMB)
+	s.Inputs = make(map[string]string, len(e.Inputs))
+	for _, in := range e.Inputs {
+		s.Inputs[in.Name] = strings.TrimPrefix(in.From, "sha256:")
+	}
+	if len(e.Inputs) > 0 && len(e.Outputs) > 0 {
+		// A stage is cached only if it has a version.
+		s.Version = run.version(stagekind.Exec)
+	}
+	return nil
+}

@@ -1,0 +1,26 @@
+package expand
+
+import (
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/dataplane/settings"
+)
+
+func TestDataFilter_StartsNewExtractionAndRequiresFeatureLevel(t *testing.T) {
+	spec := jobfile.DefaultSpec()
+	spec.Source.Kind = settings.Attempts
+	seen := map[string]bool{extractStage(&builder{}, spec, Run{}).Line: true}
+	for _, item := range []string{"q1", "q2"} {
+		spec.Data.Filter = []jobfile.FilterSpec{{Column: "item", Drop: []string{item}}}
+		line := extractStage(&builder{}, spec, Run{}).Line
+		if seen[line] {
+			t.Errorf("drop %s: continues the extractions of another filter", item)
+		}
+		seen[line] = true
+	}
+	if before, at := checkFeatureLevel(spec, stagekind.CheckedExports-1), checkFeatureLevel(spec, stagekind.CheckedExports); before == nil || at != nil {
+		t.Errorf("got %v below the level and %v at it, want only the first error", before, at)
+	}
+}

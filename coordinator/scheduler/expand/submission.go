@@ -1,0 +1,66 @@
+package expand
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// Submission is the job file of a new job in the form that is stored, together with its stages.
+type Submission struct {
+	Spec   jobfile.Spec
+	Text   string // the stored job file; parsing it gives Spec
+	Stages []wire.Stage
+	// ReadsCleaned is true if a cleaned dataset replaces the uploaded events and folds.
+	ReadsCleaned bool
+}
+
+// Hash returns the SHA-256 of the text, in hex.
+func (s Submission) Hash() string { return hashJobFile(s.Text) }
+
+// hashJobFile returns the SHA-256 of a job file, in hex.
+func hashJobFile(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:])
+}
+
+// Submit parses the file of a new job, which may be a scheduled run, and returns its stages. It writes the current
+// defaults of rules such as model.forgetting into the file, so that repeating the job gives the same result even after
+// the defaults have changed.
+func Submit(text string, run Run) (Submission, error) {
+	if strings.Contains(text, erasedName) {
+		return expandWithCleanedData(text, run)
+	}
+	return expandText(text, run)
+}
+
+func expandText(text string, run Run) (Submission, error) {
+	spec, err := jobfile.ParseSpec("job file", []byte(text))
+	if err != nil {
+		return Submission{}, err
+	}
+
+	completed := withExclusions(spec.WithRulesOf(run.Level), run.State)
+	completed.Mask, err = chooseMask(spec, run.State)
+	if err != nil {
+		return Submission{}, err
+	}
+	hasNewRules := !slices.Equal(completed.NamedRules(), spec.NamedRules())
+	hasNewExclusions := len(completed.Data.Exclude) > len(spec.Data.Exclude)
+	s := Submission{Spec: completed, Text: text}
+	if hasNewRules || hasNewExclusions || completed.Mask != spec.Mask {
+		s.Text, err = s.Spec.Text()
+		if err != nil {
+			return Submission{}, err
+		}
+	}
+	s.Stages, err = Stages(s.Spec, run)
+	if err != nil {
+		return s, err
+	}
+	return s, allowTrainingSkip(s.Stages, s.Spec, run)
+}

@@ -1,0 +1,76 @@
+package expand_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+func TestTimeSplit_AppliesToEveryStageThatReadsAnswers(t *testing.T) {
+	const common = "name: p\nsplit: {by: time, test: 2d}\n"
+	events := "data: {events: sha256:" + strings.Repeat("a", 64) + "}\n"
+	want := wire.TimeSplit{Span: 2 * 24 * 3600_000}
+	for _, text := range []string{
+		"kind: train\n",
+		"kind: pipeline\nregister: {model: m}\nmodel: {inputs: [difficulty]}\ncross_validate: {folds: 2}\n" +
+			"tune: {trials: 2, space: {train.lr: {values: [0.1, 0.2]}}}\n",
+	} {
+		spec, err := jobfile.ParseSpec("job", []byte(common+events+text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := expand.Stages(spec, expand.Run{Level: stagekind.TimeSplits - 1}); err == nil {
+			t.Errorf("%s: got no error below feature level %d", spec.Kind, stagekind.TimeSplits)
+		}
+		stages, err := expand.Stages(spec, expand.Run{Level: stagekind.TimeSplits})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range stages {
+			if s.Kind == stagekind.Import || s.Kind == stagekind.Extract || s.Kind == stagekind.Validate || s.Kind == stagekind.Cross {
+				continue
+			}
+			var got struct {
+				Split wire.Split
+				Train struct{ Split wire.Split } // set for a hyperparameter search
+			}
+			if err := json.Unmarshal(s.Settings, &got); err != nil {
+				t.Fatal(err)
+			}
+			if s.Kind == stagekind.Tune {
+				got.Split = got.Train.Split
+			}
+			if got.Split.Time != want || got.Split.Test != 0 {
+				t.Errorf("%s, stage %s: got the split %+v, want %+v and no test students", spec.Kind, s.Name, got.Split, want)
+			}
+		}
+	}
+}
+
+func TestTimeSplit_DateNeedsItsFeatureLevel(t *testing.T) {
+	spec, err := jobfile.ParseSpec("job", []byte("name: p\nsplit: {by: time, test: 2026-05-01}\ndata: {events: sha256:"+strings.Repeat("a", 64)+"}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := expand.Stages(spec, expand.Run{Level: stagekind.CheckedSplits - 1}); err == nil {
+		t.Errorf("got no error below feature level %d", stagekind.CheckedSplits)
+	}
+}
+
+func TestTrainWindow_RequiresItsFeatureLevel(t *testing.T) {
+	spec, err := jobfile.ParseSpec("job", []byte("name: p\nsplit: {train_window: 2d}\ndata: {events: sha256:"+strings.Repeat("a", 64)+"}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for level, isAccepted := range map[int]bool{featurelevel.TrainingWindows - 1: false, featurelevel.TrainingWindows: true} {
+		if _, err := expand.Stages(spec, expand.Run{Level: level}); (err == nil) != isAccepted {
+			t.Errorf("level %d: got %v, want acceptance: %t", level, err, isAccepted)
+		}
+	}
+}

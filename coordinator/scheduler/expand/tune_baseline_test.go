@@ -1,0 +1,105 @@
+package expand_test
+
+import (
+	"encoding/json"
+	"testing"
+
+	"cohort/coordinator/cluster/tuning"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/scheduler/schedulertest"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// submitStudy returns the stages of a rekt pipeline with further keys, and the settings of its study.
+func submitStudy(t *testing.T, keys string, run expand.Run) (stages []wire.Stage, set wire.TuneSettings) {
+	t.Helper()
+	s, err := expand.Submit(schedulertest.ReKTFile+keys, run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, stage := range s.Stages {
+		if stage.Kind != stagekind.Tune {
+			continue
+		}
+		if err := json.Unmarshal(stage.Settings, &set); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return s.Stages, set
+}
+
+const sizeSearch = "tune: {trials: 8, lag: 8, space: {model.hidden: {low: 32, high: 128}}}"
+
+func TestStudy_StartsWithTheJobsOwnSettings(t *testing.T) {
+	const space = "tune: {trials: 2, space: {train.lr: {low: 0.004, high: 0.03, log: true}, train.batch: [16, 32], " +
+		"model.hidden: [64, 32], model.dropout: [0.1, 0.3, 0.5]}}\n"
+	for train, want := range map[string]string{
+		"":                              `{"model.dropout":0.3,"model.hidden":32}`,
+		"train: {lr: 0.005, batch: 16}": `{"model.dropout":0.3,"model.hidden":32,"train.batch":16,"train.lr":0.005}`,
+	} {
+		_, set := submitStudy(t, space+train, expand.Run{Level: featurelevel.BaselineTrials})
+		actions, _ := tuning.Study(set).Next(nil)
+		if got, _ := json.Marshal(actions[0].Params); string(got) != want {
+			t.Errorf("%q: got %s, want %s", train, got, want)
+		}
+	}
+}
+
+func TestStudy_ProposesValidSizesFromItsFeatureLevelOn(t *testing.T) {
+	for level, want := range map[int]bool{featurelevel.BaselineTrials - 1: false, featurelevel.BaselineTrials: true} {
+		_, set := submitStudy(t, sizeSearch, expand.Run{Level: level})
+		actions, _ := tuning.Study(set).Next(nil)
+		allValid := true
+		for _, a := range actions {
+			trial, err := set.Train.Overlay(a.Params)
+			allValid = allValid && err == nil && trial.Model.Hidden%32 == 0
+		}
+		if first := string(actions[0].Params["model.hidden"]); allValid != want || (!want && first != "58") {
+			t.Errorf("level %d: got the first size %s, and only valid sizes: %v; want %v", level, first, allValid, want)
+		}
+	}
+}
+
+func TestStudy_KeepsItsRulesWhenExtended(t *testing.T) {
+	for level, want := range map[int]bool{featurelevel.BaselineTrials - 1: false, featurelevel.BaselineTrials: true} {
+		stages, _ := submitStudy(t, sizeSearch, expand.Run{Level: level})
+		c := newCluster(t)
+		c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.Submit("j", 0, stages...)
+		_, set := submitStudy(t, sizeSearch, expand.Run{Level: wire.FeatureLevel, State: c.Store.Read(), Extends: "j"})
+		if set.Baseline != want {
+			t.Errorf("a study of level %d: got Baseline %v after extending it, want %v", level, set.Baseline, want)
+		}
+	}
+}
+
+func TestTrials_GiveOnlyTheFirstTrialTheDefaultBatchScaling(t *testing.T) {
+	const search = "tune: {trials: 2, lag: 2, space: {train.lr: {low: 0.004, high: 0.03}}}\n"
+	for train, want := range map[string][]string{
+		"":                              {jobfile.BatchScalingLarge, jobfile.BatchScalingAuto},
+		"train: {lr: 0.005}":            {jobfile.BatchScalingAuto, jobfile.BatchScalingAuto},
+		"train: {batch_scaling: fixed}": {jobfile.BatchScalingFixed, jobfile.BatchScalingFixed},
+	} {
+		_, set := submitStudy(t, search+train, expand.Run{Level: wire.FeatureLevel})
+		text, _ := json.Marshal(set)
+		c := newCluster(t)
+		c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.Submit("j", 0, wire.Stage{Name: jobfile.StudyStage, Kind: stagekind.Tune, Run: jobfile.Batch, Tasks: 1, Fan: true, Settings: text})
+		var got []string
+		for _, stage := range expand.Trials(c.Store.Read(), map[string]expand.StudyProgress{})[0].Body.(wire.AddStages).Stages {
+			var trial wire.TrialSettings
+			if err := json.Unmarshal(stage.Settings, &trial); err != nil {
+				t.Fatal(err)
+			}
+			merged, err := trial.Overlay(trial.Params)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, merged.Train.BatchScaling)
+		}
+		c.Expect(train, want, got)
+	}
+}
