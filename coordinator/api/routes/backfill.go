@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 )
@@ -42,7 +42,7 @@ func (a *api) newBackfill(r *http.Request, q wire.BackfillRequest) (b wire.Backf
 		return b, nil, err
 	}
 	b = wire.Backfill{
-		Schedule: s.Name, Kind: s.Kind, Priority: placement.BackfillPriority(s.Priority), Spec: s.Spec, SpecHash: s.SpecHash,
+		Schedule: s.Name, Kind: s.Kind, Priority: periodic.BackfillPriority(s.Priority), Spec: s.Spec, SpecHash: s.SpecHash,
 		Cron: s.When.Cron, Zone: s.When.Zone, Parallel: q.Parallel, StopOnFailure: q.StopOnFailure,
 	}
 	if q.Priority != nil {
@@ -86,12 +86,12 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	if err != nil {
 		return nil, service.Invalid("schedule: %v", err)
 	}
-	times = line.Between(b.From, b.To, placement.MaxBackfillRuns+1)
+	times = line.Between(b.From, b.To, periodic.MaxBackfillRuns+1)
 	switch {
 	case len(times) == 0:
 		return nil, service.Invalid("the schedule has no runs from %s to %s", q.From, q.To)
-	case len(times) > placement.MaxBackfillRuns:
-		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range", placement.MaxBackfillRuns, q.From, q.To)
+	case len(times) > periodic.MaxBackfillRuns:
+		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range", periodic.MaxBackfillRuns, q.From, q.To)
 	}
 	b.Total = len(times)
 	b.Next = times[0]

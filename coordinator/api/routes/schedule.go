@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -74,7 +74,7 @@ func scheduleView(v *state.View, on *state.Watch, s *wire.Schedule) wire.Schedul
 		if b.Status.Final() || b.Left == 0 || b.Running >= b.Parallel {
 			continue
 		}
-		if j := placement.FindBlockingJob(v, &b.Backfill); j != nil {
+		if j := periodic.FindBlockingJob(v, &b.Backfill); j != nil {
 			b.Reason = "starts no runs while higher-priority job " + j.ID + " waits for a worker"
 		}
 	}
@@ -176,7 +176,7 @@ func (a *api) triggerSchedule(r *http.Request) (wire.TriggerReply, error) {
 	c := wire.TriggerSchedule{Schedule: s.Name, At: a.Now().UnixMilli()}
 	v := a.State.Read()
 	run := expand.Run{Level: v.Level(), State: v}
-	if c.Job, c.Stages, err = placement.RunOf(s, wire.Firing{At: c.At, By: wire.ByTrigger}, run); err != nil {
+	if c.Job, c.Stages, err = periodic.RunOf(s, wire.Firing{At: c.At, By: wire.ByTrigger}, run); err != nil {
 		return wire.TriggerReply{}, service.Invalid("%v", err)
 	}
 	out, err := a.propose(r, wire.CmdTriggerSchedule, c)

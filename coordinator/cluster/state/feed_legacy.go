@@ -12,7 +12,7 @@ import (
 
 // deriveFacts returns the facts of a job from its ID, its file and the settings of its stages.
 func (v *View) deriveFacts(j *wire.Job) (f wire.RunFacts) {
-	f.Unattended = j.Schedule != "" && !strings.HasPrefix(j.ID, j.Name+"-t") // see placement.RunOf
+	f.Unattended = j.Schedule != "" && !strings.HasPrefix(j.ID, j.Name+"-t") // see periodic.RunOf
 	if register, ok := v.Stage(nil, j.ID, registerStage); ok {
 		s := decodeSettings[wire.RegisterSettings](register)
 		f.Model = s.Name

@@ -6,7 +6,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -133,7 +133,7 @@ func (g *generator) controlSchedule() {
 	case g.oneIn(2):
 		g.request(wire.CmdDeleteSchedule, wire.DeleteSchedule{Name: s.Name})
 	default:
-		j, stages, err := placement.RunOf(s, wire.Firing{At: g.now, By: wire.ByTrigger}, g.currentRun())
+		j, stages, err := periodic.RunOf(s, wire.Firing{At: g.now, By: wire.ByTrigger}, g.currentRun())
 		g.check(err)
 		g.request(wire.CmdTriggerSchedule, wire.TriggerSchedule{Schedule: s.Name, At: g.now, Job: j, Stages: stages})
 	}

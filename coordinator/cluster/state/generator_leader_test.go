@@ -6,6 +6,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -28,8 +29,8 @@ func (g *generator) runLeader() {
 
 // runSchedules proposes the real scheduler's decisions about schedules and backfills.
 func (g *generator) runSchedules() {
-	g.proposeAll(placement.Rewinds(g.view(), g.now))
-	due, _ := placement.Due(g.view(), g.now)
+	g.proposeAll(periodic.Rewinds(g.view(), g.now))
+	due, _ := periodic.Due(g.view(), g.now)
 	g.proposeAll(due)
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/wire"
 )
 
@@ -45,7 +45,7 @@ func TestExpand_LimitsJobSize(t *testing.T) {
 			t.Fatalf("%.300v", err)
 		}
 		_, submitted := expand.Stages(spec, expand.Run{Level: wire.LevelSafeguards})
-		_, _, scheduled := placement.RunOf(&wire.Schedule{Name: spec.Name, Spec: k.text}, wire.Firing{}, expand.Run{Level: wire.LevelSafeguards})
+		_, _, scheduled := periodic.RunOf(&wire.Schedule{Name: spec.Name, Spec: k.text}, wire.Firing{}, expand.Run{Level: wire.LevelSafeguards})
 		for _, err := range []error{submitted, scheduled} {
 			if (err != nil) != (k.exceeds != "") || err != nil && !strings.Contains(err.Error(), k.exceeds) {
 				t.Errorf("%s: got %v, want the exceeded limit %q", name, err, k.exceeds)

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
@@ -281,7 +282,7 @@ func (l *loop) extendStudies(ctx context.Context, studies map[string]expand.Stud
 // due, or 0 if none is known.
 func (l *loop) fireSchedules(ctx context.Context) time.Duration {
 	now := l.Now().UnixMilli()
-	decisions, next := placement.Due(l.State.Read(), now)
+	decisions, next := periodic.Due(l.State.Read(), now)
 	for _, d := range decisions {
 		if w, ok := d.Body.(wire.WarnJob); ok {
 			l.Log.Warn("a run is late", "job", w.Job, "warning", w.Warning)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -16,14 +16,14 @@ const rewindInterval = 30 * time.Second
 func (l *loop) rewindSchedules(ctx context.Context) {
 	for sleep.For(ctx, rewindInterval) {
 		// Check with the local clock first, because TrueTime queries the other coordinators.
-		if len(placement.Rewinds(l.State.Read(), l.Now().UnixMilli())) == 0 {
+		if len(periodic.Rewinds(l.State.Read(), l.Now().UnixMilli())) == 0 {
 			continue
 		}
 		now, err := l.TrueTime(ctx) // this leader's own clock may be wrong
 		if err != nil {
 			continue
 		}
-		decisions := placement.Rewinds(l.State.Read(), now.Latest.UnixMilli())
+		decisions := periodic.Rewinds(l.State.Read(), now.Latest.UnixMilli())
 		l.proposeAll(ctx, decisions)
 	}
 }

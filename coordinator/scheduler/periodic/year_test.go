@@ -1,4 +1,4 @@
-package placement_test
+package periodic_test
 
 import (
 	"cmp"
@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
@@ -114,7 +115,7 @@ func (l *simulation) lead() (next int64) {
 	for {
 		l.end()
 		v := l.Store.Read()
-		decisions, wake := placement.Due(v, l.Now)
+		decisions, wake := periodic.Due(v, l.Now)
 		next = wake
 		if len(decisions) == 0 {
 			decisions, _ = placement.Decide(v, l.Now)
@@ -382,7 +383,7 @@ func yearOf(t *testing.T, seed uint64) {
 		{at: moment(t, "2026-09-09 12:00"), do: each(func(name string) {
 			s, trigger := c.schedule(name), wire.TriggerSchedule{Schedule: name, At: moment(t, "2026-09-09 12:00")}
 			var err error
-			if trigger.Job, trigger.Stages, err = placement.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel}); err != nil {
+			if trigger.Job, trigger.Stages, err = periodic.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel}); err != nil {
 				t.Fatal(err)
 			}
 			c.Must(wire.CmdTriggerSchedule, trigger)
@@ -396,7 +397,7 @@ func yearOf(t *testing.T, seed uint64) {
 			}
 			times := line.Between(from, to, 100)
 			c.Must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{
-				Schedule: s.Name, Kind: s.Kind, Priority: placement.BackfillPriority(s.Priority), Spec: s.Spec,
+				Schedule: s.Name, Kind: s.Kind, Priority: periodic.BackfillPriority(s.Priority), Spec: s.Spec,
 				Cron: s.When.Cron, Zone: s.When.Zone, From: from, To: to, Parallel: 2, Total: len(times), Next: times[0],
 			}})
 		}},

@@ -1,4 +1,4 @@
-package placement_test
+package periodic_test
 
 import (
 	"fmt"
@@ -11,25 +11,17 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
-const (
-	hour = schedulertest.Hour
-	day  = schedulertest.Day
-	noon = schedulertest.Noon
-)
-
-func leveled(t rapid.TB, now int64) *cluster { return &cluster{schedulertest.Leveled(t, now)} }
-
 // due applies the decisions of Due until there are no more. It fails the test if they never stop.
 func (c *cluster) due() (next int64) {
 	c.T.Helper()
 	for range 1000 {
-		decisions, next := placement.Due(c.Store.Read(), c.Now)
+		decisions, next := periodic.Due(c.Store.Read(), c.Now)
 		if len(decisions) == 0 {
 			return next
 		}
@@ -225,7 +217,7 @@ func TestSchedule_WarnsOnceAboutLateRun(t *testing.T) {
 	if j, _ := c.Store.Read().Job(nil, id); !strings.Contains(j.Warning, "90m") || j.Status.Final() {
 		t.Errorf("got %+v", j)
 	}
-	if decisions, next := placement.Due(c.Store.Read(), c.Now+hour); len(decisions) != 0 || next != noon+hour+day {
+	if decisions, next := periodic.Due(c.Store.Read(), c.Now+hour); len(decisions) != 0 || next != noon+hour+day {
 		t.Errorf("again: %v, next %d", decisions, next)
 	}
 }
@@ -246,7 +238,7 @@ func TestSchedule_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 	c := newCluster(t)
 	c.Now = noon
 	c.put("s", jobfile.ScheduleSpec{Cron: "0 * * * *"})
-	if d, next := placement.Due(c.Store.Read(), noon+2*hour); len(d) != 0 || next != 0 {
+	if d, next := periodic.Due(c.Store.Read(), noon+2*hour); len(d) != 0 || next != 0 {
 		t.Errorf("at level 1: %v, %d", d, next)
 	}
 }
@@ -349,7 +341,7 @@ func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 	c.Submit("live", 0, schedulertest.Stage("gang", jobfile.Gang, 2))
 	c.due()
 	c.Decide()
-	if got := placement.FindBlockingJob(c.Store.Read(), c.backfill()); got == nil || got.ID != "live" {
+	if got := periodic.FindBlockingJob(c.Store.Read(), c.backfill()); got == nil || got.ID != "live" {
 		t.Errorf("held back by %v", got)
 	}
 	// The two runs finish one after the other. No new run may take the node that the first run frees.
@@ -399,7 +391,7 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 				c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.Now, s.Last))}[s.Paused]})
 			case "trigger":
 				q := wire.TriggerSchedule{Schedule: "s", At: c.Now}
-				q.Job, q.Stages, _ = placement.RunOf(s, wire.Firing{At: c.Now, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel})
+				q.Job, q.Stages, _ = periodic.RunOf(s, wire.Firing{At: c.Now, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel})
 				c.Apply(wire.CmdTriggerSchedule, q)
 			case "put":
 				put()
@@ -428,7 +420,7 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 		for busy := true; busy; {
 			c.due()
 			c.work()
-			decisions, _ := placement.Due(c.Store.Read(), c.Now)
+			decisions, _ := periodic.Due(c.Store.Read(), c.Now)
 			busy = len(decisions)+len(c.Store.Read().OpenJobs()) > 0
 		}
 		c.promise(settled)
@@ -463,7 +455,7 @@ func (c *cluster) promise(settled map[string]int64) {
 }
 
 func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
-	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}, wire.Firing{At: 1}, expand.Run{Level: stagekind.ReliablePredictions})
+	j, _, err := periodic.RunOf(&wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}, wire.Firing{At: 1}, expand.Run{Level: stagekind.ReliablePredictions})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package placement
+package periodic
 
 import (
 	"cohort/coordinator/cluster/state"

@@ -1,4 +1,6 @@
-package placement
+// Package periodic decides when the runs of schedules and backfills start. Its decisions are pure functions of a
+// state.View and the current time.
+package periodic
 
 import (
 	"fmt"
