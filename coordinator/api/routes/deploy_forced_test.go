@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/wire"
 )
 
 // rollAsLeader executes the rollout decisions once, with the leader as the actor.
 func (b *bench) rollAsLeader() {
 	b.t.Helper()
-	decisions, _, _ := placement.Rollout(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, placement.Health{})
+	decisions, _, _ := rollout.Decide(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, rollout.Health{})
 	for _, d := range decisions {
 		env, err := state.Envelope(d.Number, d.Body, "leader", "")
 		if err != nil {

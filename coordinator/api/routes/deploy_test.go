@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -40,7 +41,7 @@ func (b *bench) serve() {
 // roll executes the leader's rollout decisions once.
 func (b *bench) roll() {
 	b.t.Helper()
-	decisions, _, _ := placement.Rollout(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, placement.Health{})
+	decisions, _, _ := rollout.Decide(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, rollout.Health{})
 	for _, d := range decisions {
 		b.must(d.Number, d.Body)
 	}

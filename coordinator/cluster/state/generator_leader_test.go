@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -21,7 +22,7 @@ func (g *generator) runLeader() {
 	g.proposeAll(placement.ResumeWorkers(g.view(), g.now))
 	g.proposeAll(expand.Trials(g.view(), map[string]expand.StudyProgress{}))
 	noTraffic := func(string) map[int]wire.LiveStats { return nil }
-	rollouts, _, _ := placement.Rollout(g.view(), g.now, noTraffic, placement.Health{})
+	rollouts, _, _ := rollout.Decide(g.view(), g.now, noTraffic, rollout.Health{})
 	g.proposeAll(rollouts)
 	assignments, _ := placement.Decide(g.view(), g.now)
 	g.proposeAll(assignments)

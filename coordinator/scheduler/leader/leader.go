@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
@@ -28,7 +29,7 @@ type Config struct {
 	Events <-chan gossip.Event // membership changes of workers and coordinators; nil if gossip is disabled
 	Moved  func()              // called on each gossip event about a coordinator
 
-	Live        placement.Live
+	Live        rollout.Live
 	Unreachable func() map[string]bool // returns the addresses of the replicas that do not respond to a gateway
 	Probe       func(addr string)      // starts to check whether a replica responds
 	Probing     func() map[string]bool // returns the addresses of the replicas that have not responded to a probe yet
@@ -65,7 +66,7 @@ func (l *Leader) Declare(c Config) service.Service {
 type loop struct {
 	Config
 	leader *Leader
-	health placement.Health   // kept between calls of placement.Rollout
+	health rollout.Health     // kept between calls of rollout.Decide
 	moves  placement.Moves    // kept between calls of placement.MoveReplicas
 	growth placement.Growth   // kept between calls of placement.LimitGrowth
 	paused map[int]pausedStep // steps of decide that have panicked, by index
@@ -211,7 +212,7 @@ func (l *loop) updateLeadership(ctx context.Context) bool {
 	if isNew {
 		l.leader.reset()
 		l.leader.forgetLinks()
-		l.health = placement.Health{}
+		l.health = rollout.Health{}
 		l.moves = placement.Moves{}
 		l.rest = rest{}
 		l.Log.Info("leads")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/wire"
 )
 
@@ -12,7 +13,7 @@ import (
 // until the next step may be due, or 0 if none is known.
 func (l *loop) rollOutDeployments(ctx context.Context) time.Duration {
 	now := l.Now().UnixMilli()
-	decisions, next, health := placement.Rollout(l.State.Read(), now, l.Live, l.health)
+	decisions, next, health := rollout.Decide(l.State.Read(), now, l.Live, l.health)
 	l.health = health
 	for _, d := range decisions {
 		switch c := d.Body.(type) {

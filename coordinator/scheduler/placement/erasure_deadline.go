@@ -5,13 +5,14 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cron"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // isBeforeCutoff reports whether a version that was trained on erased students may still wait for a regular run.
 func isBeforeCutoff(v *state.View, version *wire.ModelVersion, now int64) bool {
-	return version.Remaining.HasDeadline() && !version.IsRetired() && now < cutoffOf(v, version)
+	return version.Remaining.HasDeadline() && !version.IsRetired() && now < rollout.CutoffOf(v, version)
 }
 
 // KeepsWeights reports whether a deadline lets a version keep its weights, even if the version is not in use. After the cutoff, it
@@ -40,7 +41,7 @@ func findWeightsReader(v *state.View, version *wire.ModelVersion) string {
 // describeCutoff says when the replacement of a version with a deadline begins.
 func describeCutoff(v *state.View, version *wire.ModelVersion) string {
 	utc, _ := cron.Zone("UTC") // always exists
-	return fmt.Sprintf("%s (the deadline is %s)", cron.Text(cutoffOf(v, version), utc), cron.Text(version.Remaining.Deadline, utc))
+	return fmt.Sprintf("%s (the deadline is %s)", cron.Text(rollout.CutoffOf(v, version), utc), cron.Text(version.Remaining.Deadline, utc))
 }
 
 // whyWeightsAreKept is whyWeightsRemain for a version that has a deadline, and is neither serving nor in production. It returns ""

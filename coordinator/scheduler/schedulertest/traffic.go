@@ -15,7 +15,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -23,14 +23,14 @@ import (
 // Rasch is the name of the model that Traffic deploys.
 const Rasch = "rasch"
 
-// Traffic is a cluster whose leader calls Rollout every second.
+// Traffic is a cluster whose leader calls rollout.Decide every second.
 type Traffic struct {
 	*Cluster
 	begin  int64
 	Key    ed25519.PrivateKey
 	Public wire.SigningKey
 	Live   map[int]wire.LiveStats
-	Health placement.Health
+	Health rollout.Health
 	Stuck  map[int]bool // versions whose replicas never become ready
 	seen   string
 	Story  []string
@@ -155,7 +155,7 @@ func (h *Traffic) Roll() (next int64) {
 	for range 10 {
 		var decisions []scheduler.Decision
 		live := func(string) map[int]wire.LiveStats { return h.Live }
-		decisions, next, h.Health = placement.Rollout(h.Store.Read(), h.Now, live, h.Health)
+		decisions, next, h.Health = rollout.Decide(h.Store.Read(), h.Now, live, h.Health)
 		if len(decisions) == 0 {
 			return next
 		}

@@ -1,4 +1,4 @@
-package placement_test
+package rollout_test
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
 )
@@ -161,7 +161,7 @@ func TestRollout_ManualChangeInvalidatesPendingDecision(t *testing.T) {
 	h.Pass(time.Minute)
 	h.Live[2] = broken(2)
 	h.Pass(30 * time.Second)
-	decisions, _, _ := placement.Rollout(h.Store.Read(), h.Now, func(string) map[int]wire.LiveStats { return h.Live }, h.Health)
+	decisions, _, _ := rollout.Decide(h.Store.Read(), h.Now, func(string) map[int]wire.LiveStats { return h.Live }, h.Health)
 	if len(decisions) != 1 || decisions[0].Number != wire.CmdMoveTraffic {
 		t.Fatalf("decided %+v", decisions)
 	}

@@ -1,4 +1,6 @@
-package placement
+// Package rollout decides when a deployment shifts traffic, rolls back or stops replicas. Its decisions are pure
+// functions of a state.View, the gateways' statistics and the current time.
+package rollout
 
 import (
 	"cmp"
@@ -22,13 +24,13 @@ const (
 // Live returns the gateways' live statistics for a model, by version.
 type Live func(model string) map[int]wire.LiveStats
 
-// Rollout returns the next step of each deployment, which shifts traffic to the new version, rolls back, or stops
+// Decide returns the next step of each deployment, which shifts traffic to the new version, rolls back, or stops
 // replicas. now is the leader's clock in Unix milliseconds. All returned decisions are valid in v. Each decision
 // carries the deployment's modify index, so it is rejected if an operator has changed the deployment in the meantime.
 //
 // The caller must pass the returned Health to the next call, as the parameter named last. next is the earliest time at
 // which more work is due, or 0.
-func Rollout(v *state.View, now int64, live Live, last Health) (decisions []scheduler.Decision, next int64, current Health) {
+func Decide(v *state.View, now int64, live Live, last Health) (decisions []scheduler.Decision, next int64, current Health) {
 	current = Health{breaches: map[Breach]int64{}, unused: map[string]int64{}}
 	next = math.MaxInt64
 	for _, d := range v.Deployments(nil) {

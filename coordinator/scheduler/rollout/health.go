@@ -1,4 +1,4 @@
-package placement
+package rollout
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Health is what the leader remembers between two calls of Rollout. A new leader starts with the zero value. All times
+// Health is what the leader remembers between two calls of Decide. A new leader starts with the zero value. All times
 // are in Unix milliseconds.
 type Health struct {
 	breaches map[Breach]int64 // when each current threshold breach began

@@ -1,4 +1,4 @@
-package placement
+package rollout
 
 import (
 	"cohort/coordinator/cluster/state"
@@ -12,9 +12,9 @@ const (
 	reservedRuns = 2
 )
 
-// cutoffOf returns the time at which the replacement of a version must begin, so that its weights are deleted by the deadline.
+// CutoffOf returns the time at which the replacement of a version must begin, so that its weights are deleted by the deadline.
 // The version must have a deadline. Times are Unix milliseconds.
-func cutoffOf(v *state.View, version *wire.ModelVersion) int64 {
+func CutoffOf(v *state.View, version *wire.ModelVersion) int64 {
 	r := version.Remaining
 	lead := max(r.Deadline-r.Since, 0) / reserveDivisor
 	if j, ok := v.Job(nil, version.Job); ok {
@@ -32,5 +32,5 @@ func cutoffOf(v *state.View, version *wire.ModelVersion) int64 {
 // hasReachedCutoff reports whether a deployed version must no longer be kept for a rollback, because of an erasure's deadline.
 func (r *rollout) hasReachedCutoff(n int) bool {
 	version, ok := r.v.Version(nil, r.d.Model, n)
-	return ok && version.Remaining.HasDeadline() && r.isDue(cutoffOf(r.v, version))
+	return ok && version.Remaining.HasDeadline() && r.isDue(CutoffOf(r.v, version))
 }

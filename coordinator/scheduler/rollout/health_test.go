@@ -1,4 +1,4 @@
-package placement_test
+package rollout_test
 
 import (
 	"strings"
