@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/ops/erasure"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
 )
@@ -145,7 +145,7 @@ func (s *school) unfinishedWork() error {
 	if erasure.IsDue(v, time.Now()) {
 		return fmt.Errorf("an erasure pass is due at index %d", v.Index())
 	}
-	if due := placement.DueRetrainings(v, time.Now().UnixMilli()); len(due) > 0 {
+	if due := retrain.DueRetrainings(v, time.Now().UnixMilli()); len(due) > 0 {
 		return fmt.Errorf("the retraining of %s@%d is due", due[0].Model, due[0].Version)
 	}
 	return nil

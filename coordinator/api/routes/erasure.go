@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -27,7 +27,7 @@ func (a *api) getErasure(r *http.Request, v *state.View) (wire.SignedErasure, er
 	if e, ok := v.Erasure(nil, f); ok {
 		return e.SignedErasure, nil
 	}
-	_, missing := placement.LearnedModels(v, f)
+	_, missing := retrain.LearnedModels(v, f)
 	if len(missing) == 0 {
 		missing = []string{"the certificate is being signed"}
 	}

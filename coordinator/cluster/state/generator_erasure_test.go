@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 )
 
@@ -84,7 +84,7 @@ func (g *generator) eraseVersion(c *wire.Erase, v *wire.ModelVersion) {
 // retrain starts the retraining jobs that the real scheduler finds due.
 func (g *generator) retrain() {
 	v := g.view()
-	for _, old := range placement.DueRetrainings(v, g.now) {
+	for _, old := range retrain.DueRetrainings(v, g.now) {
 		j, ok := v.Job(nil, old.Job)
 		if !ok {
 			g.t.Fatalf("job %s, which created %s@%d, was deleted", old.Job, old.Model, old.Version)

@@ -17,6 +17,7 @@ func TestStateAndPlacement_UseNoClockRandomnessOrIO(t *testing.T) {
 	dirs := []string{
 		".", "../feedrule", "../../scheduler",
 		"../../scheduler/placement",
+		"../../scheduler/retrain",
 		"../../scheduler/rollout",
 		"../../scheduler/periodic",
 		"../../scheduler/expand",

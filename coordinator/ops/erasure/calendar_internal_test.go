@@ -10,7 +10,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -167,7 +167,7 @@ func (c *calendar) openCertificate(student *wire.ForgottenStudent) wire.ErasureC
 	c.t.Helper()
 	signed, ok := c.State.Read().Erasure(nil, student)
 	if !ok {
-		_, missing := placement.LearnedModels(c.State.Read(), student)
+		_, missing := retrain.LearnedModels(c.State.Read(), student)
 		c.t.Fatalf("the certificate waits for %q, want it signed", missing)
 	}
 	certificate, err := signed.Open(c.key.Public)

@@ -7,7 +7,7 @@ import (
 	"math"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -22,7 +22,7 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	}
 	var c wire.PutErasures
 	current := map[string]*wire.CurrentVersion{} // by model
-	due := placement.DueErasures(v, math.MaxInt)
+	due := retrain.DueErasures(v, math.MaxInt)
 	if len(due) == 0 {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
 		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "", Exports: exports.With(f),
 	}
-	models, _ := placement.LearnedModels(v, f)
+	models, _ := retrain.LearnedModels(v, f)
 	for _, m := range models {
 		cleaned := wire.CleanedModel{Model: m.Name}
 		for _, old := range m.Forgotten {
@@ -109,7 +109,7 @@ func (s *Service) describeVersion(ctx context.Context, v *state.View, version *w
 	if !ok {
 		return nil, fmt.Errorf("job %s, which created %s@%d, no longer exists", version.Job, version.Model, version.Version)
 	}
-	text, err := placement.VerificationJobFile(made, m)
+	text, err := retrain.VerificationJobFile(made, m)
 	if err != nil {
 		return nil, err
 	}

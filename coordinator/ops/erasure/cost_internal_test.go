@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 )
 
@@ -57,7 +57,7 @@ func TestFrequentWork_DoesNotReadFinishedErasures(t *testing.T) {
 			v := l.State.Read()
 			IsDue(v, time.Now())
 			IsDiskClean(v, "c1", v.Index())
-			placement.DueErasures(v, 1)
+			retrain.DueErasures(v, 1)
 			listIfChanged(v, v.ErasureSummary(nil).Digest)
 			l.updateProgress(t.Context())
 		})

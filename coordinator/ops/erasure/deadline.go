@@ -2,7 +2,7 @@ package erasure
 
 import (
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -19,7 +19,7 @@ func (s *Service) deadlineOf(v *state.View, requested int64) int64 {
 func (f *finder) keepsWeights(version *wire.ModelVersion, l wire.LearnedVersion) bool {
 	changed := *version
 	changed.Remaining = f.view.RemainingAfter(version, l)
-	return placement.KeepsWeights(f.view, &changed, f.now.UnixMilli())
+	return retrain.KeepsWeights(f.view, &changed, f.now.UnixMilli())
 }
 
 // findSameWeights returns a version that still has the weights of an erased version, or 0. Training produces equal weights if the

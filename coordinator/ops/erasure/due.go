@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -20,7 +20,7 @@ func IsDue(v *state.View, now time.Time) bool {
 		return true
 	}
 	for _, m := range v.AllVersions() {
-		if m.Remaining != nil && m.HasWeights() && v.VersionInUse(m) == "" && !placement.KeepsWeights(v, m, now.UnixMilli()) {
+		if m.Remaining != nil && m.HasWeights() && v.VersionInUse(m) == "" && !retrain.KeepsWeights(v, m, now.UnixMilli()) {
 			return true
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 )
 
@@ -37,7 +37,7 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v, s.Now()) {
 		r.Blocked = (*failed).Error()
 	}
-	r.Models = placement.BlockingVersions(v)
+	r.Models = retrain.BlockingVersions(v)
 	r.MLflowUnsearched = v.AwaitedSegment() != ""
 	through := v.ErasedThrough()
 	coordinators, err := s.uncleanCoordinators(v, through)

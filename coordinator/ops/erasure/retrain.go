@@ -9,7 +9,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/sleep"
@@ -24,7 +24,7 @@ func (s *Service) retrain(ctx context.Context) {
 	seen := uint64(0) // index of the last state that was processed successfully
 	for wait := time.Second; sleep.For(ctx, wait); {
 		v := s.State.Read()
-		isIdle := v.Index() == seen && len(placement.DueRetrainings(v, s.Now().UnixMilli())) == 0 // a cutoff passes without a command
+		isIdle := v.Index() == seen && len(retrain.DueRetrainings(v, s.Now().UnixMilli())) == 0 // a cutoff passes without a command
 		if v.Level() < wire.CmdRetrainModel.Level() || isIdle {
 			wait = time.Second
 			continue
@@ -42,11 +42,11 @@ func (s *Service) retrain(ctx context.Context) {
 // retrainDue submits the retraining jobs, the fallbacks and the certificates that are due. An error of one model does
 // not delay the others.
 func (s *Service) retrainDue(ctx context.Context, v *state.View) error {
-	fallbacks, err := placement.DueFallbacks(v)
+	fallbacks, err := retrain.DueFallbacks(v)
 	for _, fallback := range fallbacks {
 		s.Try(ctx, fallback.Number, fallback.Body)
 	}
-	for _, old := range placement.DueRetrainings(v, s.Now().UnixMilli()) {
+	for _, old := range retrain.DueRetrainings(v, s.Now().UnixMilli()) {
 		err = errors.Join(err, s.submitRetraining(ctx, v, old))
 	}
 	return errors.Join(err, s.certifyDue(ctx, v))

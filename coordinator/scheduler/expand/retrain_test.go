@@ -8,7 +8,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -43,11 +43,11 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	if err != nil || !erased || made.Model.Hidden != 77 || made.Train.LR != 0.5 || made.Tune.Trials != 0 || made.Deploys() || !strings.Contains(c.Job.Spec, "sha256:forgotten") {
 		t.Errorf("%v, erased %v, job file %s", err, erased, c.Job.Spec)
 	}
-	check, err := placement.VerificationJobFile(&c.Job, m)
+	check, err := retrain.VerificationJobFile(&c.Job, m)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if spec, err := jobfile.ParseSpec("certificate", []byte(check)); err != nil || spec.Data.Events != placement.RemainingEvents || spec.Register.Model != "" || spec.Train.LR != 0.5 {
+	if spec, err := jobfile.ParseSpec("certificate", []byte(check)); err != nil || spec.Data.Events != retrain.RemainingEvents || spec.Register.Model != "" || spec.Train.LR != 0.5 {
 		t.Errorf("%v: %s", err, check)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/alert"
 	"cohort/coordinator/ops/alert/notify"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -181,7 +181,7 @@ func (w *watcher) evaluate(ctx context.Context, v *state.View, now int64) {
 func (w *watcher) facts(ctx context.Context, v *state.View) alert.Facts {
 	f := alert.Facts{
 		LeaderChanges: int(w.shared.leaderChanges.Load()), Coordinators: w.Coordinators(), Checkups: w.checkups, ClockOffsets: w.offsets, Machines: map[string]*wire.MachineUse{},
-		BlockingReasons: func(students []*wire.ForgottenStudent) []string { return placement.BlockingReasons(v, students) },
+		BlockingReasons: func(students []*wire.ForgottenStudent) []string { return retrain.BlockingReasons(v, students) },
 	}
 	for _, n := range v.Nodes(nil) {
 		if n.Status != wire.NodeDown {

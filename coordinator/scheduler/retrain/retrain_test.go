@@ -1,4 +1,4 @@
-package placement_test
+package retrain_test
 
 import (
 	"strings"
@@ -6,7 +6,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -15,7 +15,7 @@ import (
 // submitRetraining submits the retraining job that is due, reduced to one stage, and returns its ID.
 func submitRetraining(h *schedulertest.Traffic) string {
 	h.T.Helper()
-	due := placement.DueRetrainings(h.Store.Read(), h.Now)
+	due := retrain.DueRetrainings(h.Store.Read(), h.Now)
 	if len(due) != 1 {
 		h.T.Fatalf("%d models are due, want 1", len(due))
 	}
@@ -39,7 +39,7 @@ func TestDueRetrainings_DoesNotRepeatRetrainingOnSameData(t *testing.T) {
 	job := submitRetraining(h)
 	due := func(want int, when string) {
 		t.Helper()
-		if got := placement.DueRetrainings(h.Store.Read(), h.Now); len(got) != want {
+		if got := retrain.DueRetrainings(h.Store.Read(), h.Now); len(got) != want {
 			t.Errorf("%s: %d models are due, want %d", when, len(got), want)
 		}
 	}
@@ -63,7 +63,7 @@ func TestDueRetrainings_WaitsForRolloutInProgress(t *testing.T) {
 	h := schedulertest.Learned(t)
 	h.Version(2)
 	h.Start(2, schedulertest.SpecOf("canary"))
-	if due := placement.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
+	if due := retrain.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
 		t.Errorf("due are %+v", due)
 	}
 }
@@ -77,7 +77,7 @@ func TestLearnedModels_ListsStepsMissingForErasureCertificate(t *testing.T) {
 			if f.ID != student {
 				continue
 			}
-			if _, missing := placement.LearnedModels(h.Store.Read(), f); !strings.Contains(strings.Join(missing, "; "), want) || (want == "") != (len(missing) == 0) {
+			if _, missing := retrain.LearnedModels(h.Store.Read(), f); !strings.Contains(strings.Join(missing, "; "), want) || (want == "") != (len(missing) == 0) {
 				t.Errorf("%s: missing is %q, want %q", student, missing, want)
 			}
 		}
@@ -95,7 +95,7 @@ func TestLearnedModels_ListsStepsMissingForErasureCertificate(t *testing.T) {
 	expect("ada", "about to be deleted")
 	h.Must(wire.CmdErase, wire.Erase{Learned: []wire.LearnedVersion{{Model: schedulertest.Rasch, Version: 1, DropWeights: true}}})
 	expect("ada", "")
-	if due := placement.DueErasures(h.Store.Read(), 9); len(due) != 2 {
+	if due := retrain.DueErasures(h.Store.Read(), 9); len(due) != 2 {
 		t.Errorf("%d certificates are due, want 2", len(due))
 	}
 }

@@ -1,4 +1,4 @@
-package placement_test
+package retrain_test
 
 import (
 	"crypto/ed25519"
@@ -8,7 +8,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -45,7 +45,7 @@ func erasedCourse(t *testing.T, source, starterCourse string) *schedulertest.Tra
 // endRetraining runs the retraining that is due, reduced to its promote stage, which ends with the given result.
 func endRetraining(h *schedulertest.Traffic, r wire.TaskResult) (job string) {
 	h.T.Helper()
-	due := placement.DueRetrainings(h.Store.Read(), h.Now)
+	due := retrain.DueRetrainings(h.Store.Read(), h.Now)
 	if len(due) != 1 {
 		h.T.Fatalf("%d retrainings are due, want 1", len(due))
 	}
@@ -62,7 +62,7 @@ func endRetraining(h *schedulertest.Traffic, r wire.TaskResult) (job string) {
 // fallBack applies the fallbacks that are due, and returns their number.
 func fallBack(h *schedulertest.Traffic) int {
 	h.T.Helper()
-	decisions, err := placement.DueFallbacks(h.Store.Read())
+	decisions, err := retrain.DueFallbacks(h.Store.Read())
 	if err != nil {
 		h.T.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 			h.Must(wire.CmdStopDeployment, wire.StopDeployment{Model: schedulertest.Rasch})
 		},
 		"strict margin": func(h *schedulertest.Traffic) {
-			c, _ := expand.Retrain(h.Store.Read(), placement.DueRetrainings(h.Store.Read(), h.Now)[0], wire.ModelManifest{})
+			c, _ := expand.Retrain(h.Store.Read(), retrain.DueRetrainings(h.Store.Read(), h.Now)[0], wire.ModelManifest{})
 			c.Stages = []wire.Stage{{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: []byte(`{"margin":0.005}`)}}
 			h.Must(wire.CmdRetrainModel, c)
 			h.Finishes(c.Job.ID, "evaluate", wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
@@ -102,7 +102,7 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 			h := erasedCourse(t, fromAttempts, "latin")
 			overtake(h)
 			endRetraining(h, wire.TaskResult{})
-			if due := placement.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
+			if due := retrain.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
 				t.Errorf("%d retrainings are due after the repetition, want none", len(due))
 			}
 		})
@@ -114,7 +114,7 @@ func TestDueRetrainings_NeverDisplacesANewerVersion(t *testing.T) {
 	h.ServeNow(2)
 	h.Version(3)
 	h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 3, Stage: wire.Production})
-	if due := placement.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
+	if due := retrain.DueRetrainings(h.Store.Read(), h.Now); len(due) != 0 {
 		t.Errorf("%d retrainings are due, want none", len(due))
 	}
 }

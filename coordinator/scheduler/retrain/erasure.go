@@ -1,4 +1,6 @@
-package placement
+// Package retrain decides when the models that were trained on an erased student are replaced, and when the student's
+// certificate is due. Its decisions are pure functions of a state.View and the current time.
+package retrain
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package placement_test
+package retrain_test
 
 import (
 	"slices"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
 )
@@ -43,16 +43,16 @@ func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
 
 			got := map[int][]string{}
 			var blocked []string
-			for _, b := range placement.BlockingVersions(h.Store.Read()) {
+			for _, b := range retrain.BlockingVersions(h.Store.Read()) {
 				got[b.Version] = b.Records
 				blocked = append(blocked, b.Records...)
 			}
 			if d := cmp.Diff(c.want, got); d != "" {
 				t.Errorf("blocked records (-want +got):\n%s", d)
 			}
-			due := placement.DueErasures(h.Store.Read(), len(students))
+			due := retrain.DueErasures(h.Store.Read(), len(students))
 			for k, s := range students[:2] {
-				_, missing := placement.LearnedModels(h.Store.Read(), s)
+				_, missing := retrain.LearnedModels(h.Store.Read(), s)
 				waits := len(missing) > 0
 				if slices.Contains(blocked, s.ID) != waits {
 					t.Errorf("got the blocked records %v, but the certificate of %s waits for %q", blocked, s.ID, missing)
@@ -60,7 +60,7 @@ func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
 				if isDue := slices.Contains(due, s); isDue == waits {
 					t.Errorf("the certificate of %s is due: %t, want %t", s.ID, isDue, !waits)
 				}
-				if reasons := placement.BlockingReasons(h.Store.Read(), students[k:k+1]); len(reasons) != len(missing) {
+				if reasons := retrain.BlockingReasons(h.Store.Read(), students[k:k+1]); len(reasons) != len(missing) {
 					t.Errorf("reasons for %s = %q, want one for each of %q", s.ID, reasons, missing)
 				}
 			}

@@ -1,11 +1,11 @@
-package placement_test
+package retrain_test
 
 import (
 	"testing"
 	"time"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -32,10 +32,10 @@ func TestDueRetrainings_FollowsTheEarliestDeadline(t *testing.T) {
 			h.EraseWithin(1, "ada", 100*time.Hour)
 			h.EraseWithin(1, "bob", c.second)
 			cutoff := h.Now + c.cutoff.Milliseconds()
-			if got := len(placement.DueRetrainings(h.Store.Read(), cutoff)); got != 1 {
+			if got := len(retrain.DueRetrainings(h.Store.Read(), cutoff)); got != 1 {
 				t.Errorf("retrainings at the cutoff = %d, want 1", got)
 			}
-			if got := len(placement.DueRetrainings(h.Store.Read(), cutoff-1000)); c.cutoff > 0 && got != 0 {
+			if got := len(retrain.DueRetrainings(h.Store.Read(), cutoff-1000)); c.cutoff > 0 && got != 0 {
 				t.Errorf("retrainings before the cutoff = %d, want 0", got)
 			}
 		})
@@ -48,11 +48,11 @@ func TestKeepsWeights_WaitsForReadersAfterTheCutoff(t *testing.T) {
 	version, _ := h.Store.Read().Version(nil, schedulertest.Rasch, 1)
 	inputs := map[string]string{"weights": version.Weights}
 	h.Submit("reader", 0, wire.Stage{Name: "read", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1, Inputs: inputs})
-	if !placement.KeepsWeights(h.Store.Read(), version, version.Remaining.Deadline) {
+	if !retrain.KeepsWeights(h.Store.Read(), version, version.Remaining.Deadline) {
 		t.Error("KeepsWeights = false during the job, want true")
 	}
 	h.Finishes("reader", "read", wire.TaskResult{})
-	if placement.KeepsWeights(h.Store.Read(), version, version.Remaining.Deadline) {
+	if retrain.KeepsWeights(h.Store.Read(), version, version.Remaining.Deadline) {
 		t.Error("KeepsWeights = true after the job, want false")
 	}
 }
@@ -67,7 +67,7 @@ func TestDueErasures_IgnoresOtherStudentsIfEitherHasADeadline(t *testing.T) {
 		h.EraseWithin(1, "ada", c.own)
 		h.EraseWithin(2, "bob", c.other)
 		h.Must(wire.CmdErase, wire.Erase{Learned: []wire.LearnedVersion{{Model: schedulertest.Rasch, Version: 1, DropWeights: true}}})
-		if got := len(placement.DueErasures(h.Store.Read(), 9)); got != c.want {
+		if got := len(retrain.DueErasures(h.Store.Read(), 9)); got != c.want {
 			t.Errorf("%+v: due certificates = %d, want %d", c, got, c.want)
 		}
 	}

@@ -1,4 +1,4 @@
-package placement
+package retrain
 
 import (
 	"slices"
