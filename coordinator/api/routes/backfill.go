@@ -91,7 +91,8 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	case len(times) == 0:
 		return nil, service.Invalid("the schedule has no runs from %s to %s", q.From, q.To)
 	case len(times) > periodic.MaxBackfillRuns:
-		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range", periodic.MaxBackfillRuns, q.From, q.To)
+		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range",
+			periodic.MaxBackfillRuns, q.From, q.To)
 	}
 	b.Total = len(times)
 	b.Next = times[0]

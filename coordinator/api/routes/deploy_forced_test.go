@@ -12,7 +12,8 @@ import (
 // rollAsLeader executes the rollout decisions once, with the leader as the actor.
 func (b *bench) rollAsLeader() {
 	b.t.Helper()
-	decisions, _, _ := rollout.Decide(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, rollout.Health{})
+	noTraffic := func(string) map[int]wire.LiveStats { return nil }
+	decisions, _, _ := rollout.Decide(b.state.Read(), time.Now().UnixMilli(), noTraffic, rollout.Health{})
 	for _, d := range decisions {
 		env, err := state.Envelope(d.Number, d.Body, "leader", "")
 		if err != nil {

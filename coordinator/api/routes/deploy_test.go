@@ -41,7 +41,8 @@ func (b *bench) serve() {
 // roll executes the leader's rollout decisions once.
 func (b *bench) roll() {
 	b.t.Helper()
-	decisions, _, _ := rollout.Decide(b.state.Read(), time.Now().UnixMilli(), func(string) map[int]wire.LiveStats { return nil }, rollout.Health{})
+	noTraffic := func(string) map[int]wire.LiveStats { return nil }
+	decisions, _, _ := rollout.Decide(b.state.Read(), time.Now().UnixMilli(), noTraffic, rollout.Health{})
 	for _, d := range decisions {
 		b.must(d.Number, d.Body)
 	}

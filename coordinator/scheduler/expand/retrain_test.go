@@ -22,10 +22,14 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 		t.Fatal(err)
 	}
 	m := wire.ModelManifest{
-		Model: schedulertest.Rasch, Extraction: "positions", Features: "features", Window: 200, Spec: spec.Model, Train: spec.Train, Split: wire.Split{Test: 0.2, Valid: 0.2, Seed: 1},
+		Model: schedulertest.Rasch, Extraction: "positions", Features: "features", Window: 200, Spec: spec.Model, Train: spec.Train,
+		Split: wire.Split{Test: 0.2, Valid: 0.2, Seed: 1},
 	}
 	m.Spec.Hidden, m.Train.LR, m.Train.Workers = 77, 0.5, jobfile.Workers{}
-	h.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "weekly", Kind: "pipeline", Spec: schedulertest.Weekly, At: schedulertest.Noon}, Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}}})
+	h.Must(wire.CmdSubmitJob, wire.SubmitJob{
+		Job:    wire.Job{ID: "weekly", Kind: "pipeline", Spec: schedulertest.Weekly, At: schedulertest.Noon},
+		Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}},
+	})
 	old, _ := h.Store.Read().Version(nil, schedulertest.Rasch, 1)
 	v := *old
 	v.Job = "weekly"
@@ -47,7 +51,8 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if spec, err := jobfile.ParseSpec("certificate", []byte(check)); err != nil || spec.Data.Events != retrain.RemainingEvents || spec.Register.Model != "" || spec.Train.LR != 0.5 {
+	spec, err = jobfile.ParseSpec("certificate", []byte(check))
+	if err != nil || spec.Data.Events != retrain.RemainingEvents || spec.Register.Model != "" || spec.Train.LR != 0.5 {
 		t.Errorf("%v: %s", err, check)
 	}
 }

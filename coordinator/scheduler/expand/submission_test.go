@@ -151,7 +151,8 @@ func TestSubmit_AlternativeColumnsRequireAFeatureLevel(t *testing.T) {
 
 func TestSubmit_PassesGrowAlwaysToTrainStage(t *testing.T) {
 	for grow, want := range map[string]bool{jobfile.GrowAlways: true, jobfile.GrowAuto: false} {
-		for _, s := range schedulertest.SubmitAsCLI(t, schedulertest.ReKTFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
+		file := schedulertest.ReKTFile + "train: {workers: {max: 4, grow: " + grow + "}}"
+		for _, s := range schedulertest.SubmitAsCLI(t, file, wire.LevelGrowthLimit).Stages {
 			if s.Run == jobfile.Elastic && (s.GrowsAlways != want || s.Min != 1 || s.Tasks != 4) {
 				t.Errorf("grow: %s: got the stage %+v", grow, s)
 			}

@@ -97,7 +97,9 @@ func submitted(t rapid.TB, spec jobfile.Spec, cores ...int) *cluster {
 }
 
 // through runs a job to completion. pick chooses which running task ends next.
-func (c *cluster) through(maxTrials int, pick func(running []*wire.Task) (k *wire.Task, lost bool), last func() map[string]expand.StudyProgress) {
+func (c *cluster) through(
+	maxTrials int, pick func(running []*wire.Task) (k *wire.Task, lost bool), last func() map[string]expand.StudyProgress,
+) {
 	c.T.Helper()
 	for step := 0; ; step++ {
 		for c.look(last()) > 0 {
@@ -140,7 +142,8 @@ func TestStudy_RunsSameTrialsDespiteOrderingAndFailures(t *testing.T) {
 		spec := searchSpec(trials, lag, rungs...)
 		alone := submitted(rt, spec, 1)
 		memory := map[string]expand.StudyProgress{}
-		alone.through(lag, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]expand.StudyProgress { return memory })
+		first := func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }
+		alone.through(lag, first, func() map[string]expand.StudyProgress { return memory })
 		j, _ := alone.Store.Read().Job(nil, "j")
 		if j.Status != wire.Done {
 			rt.Fatalf("the job is %s: %s", j.Status, j.Reason)
@@ -170,7 +173,8 @@ func TestStudy_RaisingTrialCountKeepsEarlierTrials(t *testing.T) {
 	var searches []string
 	for _, trials := range []int{5, 11} {
 		c := submitted(t, searchSpec(trials, 2, 3), 2)
-		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]expand.StudyProgress { return map[string]expand.StudyProgress{} })
+		first := func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }
+		c.through(2, first, func() map[string]expand.StudyProgress { return map[string]expand.StudyProgress{} })
 		searches = append(searches, c.search())
 	}
 	for n := range 5 {
@@ -215,7 +219,8 @@ func TestStudy_TrialsIgnoreCacheOnlyIfWholeJobIsFresh(t *testing.T) {
 		spec := searchSpec(3, 2)
 		spec.Fresh = fresh
 		c := submitted(t, spec, 2)
-		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]expand.StudyProgress { return map[string]expand.StudyProgress{} })
+		first := func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }
+		c.through(2, first, func() map[string]expand.StudyProgress { return map[string]expand.StudyProgress{} })
 		c.Must(wire.CmdRetryJob, wire.RetryJob{Job: "j", From: "tune"})
 		c.look(map[string]expand.StudyProgress{})
 		for _, s := range c.Store.Read().Parts(nil, "j", "tune") {

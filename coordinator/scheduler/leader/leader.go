@@ -149,7 +149,9 @@ func withoutTimer(f func(context.Context)) decideStep {
 
 // decide proposes the commands that are due. It returns the maximum time until the next call, or 0 for no limit.
 // During a rest, it only expires leases.
-func (l *loop) decide(ctx context.Context, isResting bool, studies map[string]expand.StudyProgress, rounds placement.Rounds) (wait time.Duration) {
+func (l *loop) decide(
+	ctx context.Context, isResting bool, studies map[string]expand.StudyProgress, rounds placement.Rounds,
+) (wait time.Duration) {
 	steps := []decideStep{
 		withoutTimer(l.expireLeases),
 		withoutTimer(l.resumeWorkers),

@@ -225,7 +225,9 @@ func TestSchedule_WarnsOnceAboutLateRun(t *testing.T) {
 func TestSchedule_SkipsRunWithInvalidJobFileAndRecordsError(t *testing.T) {
 	c := leveled(t, noon)
 	when := jobfile.ScheduleSpec{Cron: "0 * * * *"}.Filled()
-	c.Must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{Name: "s", Kind: "graph", Spec: "name: s\nkind: nonsense\n", When: when, Next: noon + hour}})
+	c.Must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{
+		Name: "s", Kind: "graph", Spec: "name: s\nkind: nonsense\n", When: when, Next: noon + hour,
+	}})
 	c.Now += hour
 	c.due()
 	f := c.schedule("s").Runs[0]
@@ -349,7 +351,7 @@ func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 		c.Apply(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
 		c.due()
 		c.Decide()
-		if n := len(c.Running()); k == 0 && n != 1 || k == 1 && (n != 2 || c.Running()[0].Job != "live") {
+		if n := len(c.Running()); (k == 0 && n != 1) || (k == 1 && (n != 2 || c.Running()[0].Job != "live")) {
 			t.Fatalf("after %d runs have ended: %v", k+1, c.Running())
 		}
 	}
@@ -388,7 +390,9 @@ func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 				c.work()
 			case "pause":
 				line, _ := s.When.Line()
-				c.Must(wire.CmdSetSchedule, wire.SetSchedule{Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.Now, s.Last))}[s.Paused]})
+				c.Must(wire.CmdSetSchedule, wire.SetSchedule{
+					Name: "s", Paused: !s.Paused, Next: map[bool]int64{true: line.Next(max(c.Now, s.Last))}[s.Paused],
+				})
 			case "trigger":
 				q := wire.TriggerSchedule{Schedule: "s", At: c.Now}
 				q.Job, q.Stages, _ = periodic.RunOf(s, wire.Firing{At: c.Now, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel})
@@ -441,7 +445,7 @@ func (c *cluster) promise(settled map[string]int64) {
 			live++
 		}
 	}
-	if live > 1 || len(s.Waiting) > wire.KeepFirings || !s.Paused && s.Next <= c.Now && len(s.Waiting) < wire.KeepFirings {
+	if live > 1 || len(s.Waiting) > wire.KeepFirings || (!s.Paused && s.Next <= c.Now && len(s.Waiting) < wire.KeepFirings) {
 		c.T.Fatalf("%d live runs, %d wait, next %d at %d", live, len(s.Waiting), s.Next, c.Now)
 	}
 	here := map[string]bool{}
@@ -455,7 +459,8 @@ func (c *cluster) promise(settled map[string]int64) {
 }
 
 func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
-	j, _, err := periodic.RunOf(&wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}, wire.Firing{At: 1}, expand.Run{Level: stagekind.ReliablePredictions})
+	schedule := &wire.Schedule{Name: "j", Spec: schedulertest.ReKTFile}
+	j, _, err := periodic.RunOf(schedule, wire.Firing{At: 1}, expand.Run{Level: stagekind.ReliablePredictions})
 	if err != nil {
 		t.Fatal(err)
 	}

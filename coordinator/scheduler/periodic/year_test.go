@@ -383,7 +383,8 @@ func yearOf(t *testing.T, seed uint64) {
 		{at: moment(t, "2026-09-09 12:00"), do: each(func(name string) {
 			s, trigger := c.schedule(name), wire.TriggerSchedule{Schedule: name, At: moment(t, "2026-09-09 12:00")}
 			var err error
-			if trigger.Job, trigger.Stages, err = periodic.RunOf(s, wire.Firing{At: trigger.At, By: wire.ByTrigger}, expand.Run{Level: wire.FeatureLevel}); err != nil {
+			firing := wire.Firing{At: trigger.At, By: wire.ByTrigger}
+			if trigger.Job, trigger.Stages, err = periodic.RunOf(s, firing, expand.Run{Level: wire.FeatureLevel}); err != nil {
 				t.Fatal(err)
 			}
 			c.Must(wire.CmdTriggerSchedule, trigger)

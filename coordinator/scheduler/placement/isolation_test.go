@@ -148,7 +148,11 @@ func checkOnlyLargeJobFails(t *testing.T, w *crashWard, large, sound []wire.Stag
 func TestCrashLimit_FailsOnlyTheLargeTrial(t *testing.T) {
 	t.Parallel()
 	w := newCrashWard(t, "a")
-	stages := []wire.Stage{schedulertest.Stage("study", jobfile.Batch, 1), schedulertest.Stage("large", jobfile.Gang, 1), schedulertest.Stage("sound", jobfile.Gang, 1)}
+	stages := []wire.Stage{
+		schedulertest.Stage("study", jobfile.Batch, 1),
+		schedulertest.Stage("large", jobfile.Gang, 1),
+		schedulertest.Stage("sound", jobfile.Gang, 1),
+	}
 	stages[0].Fan = true
 	stages[1].Of = "study"
 	stages[2].Of = "study"

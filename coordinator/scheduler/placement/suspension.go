@@ -37,7 +37,8 @@ func ResumeWorkers(v *state.View, now int64) (decisions []scheduler.Decision) {
 		canEndEarly := s.Evidence == wire.EvidenceSuspicion && n.Status == wire.NodeReady
 		isNeeded := canEndEarly && !slices.ContainsFunc(nodes, (*wire.Node).Usable)
 		if now >= s.Until || clockWentBack || isNeeded {
-			decisions = append(decisions, scheduler.Decision{Number: wire.CmdResumeNode, Body: wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}})
+			resume := wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}
+			decisions = append(decisions, scheduler.Decision{Number: wire.CmdResumeNode, Body: resume})
 		}
 	}
 	return decisions

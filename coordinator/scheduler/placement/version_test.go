@@ -13,7 +13,9 @@ func TestDecide_PlacesTaskOnlyOnWorkerThatSupportsStageVersion(t *testing.T) {
 	c := newCluster(t)
 	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	worker := func(id string, stages map[stagekind.Kind][]int) {
-		c.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: id, Session: "s", Resources: wire.Resources{Cores: 8}, Stages: stages}})
+		c.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+			ID: id, Session: "s", Resources: wire.Resources{Cores: 8}, Stages: stages,
+		}})
 	}
 	stage := func(kind stagekind.Kind, version int) wire.Stage {
 		return wire.Stage{Name: "s", Kind: kind, Run: jobfile.Batch, Tasks: 1, Version: version, Resources: wire.Resources{Cores: 1}}

@@ -25,7 +25,9 @@ func registerFrom(h *schedulertest.Traffic, kind stagekind.Kind, text, course st
 	v.Signature = ed25519.Sign(h.Key, wire.SignedText(v.Manifest))
 	h.Finishes(name, name, wire.TaskResult{Version: v})
 	m, _ := h.Store.Read().Model(nil, schedulertest.Rasch)
-	h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: m.Versions, Stage: wire.Production, Force: true, Admin: true, Reason: "test"})
+	h.Must(wire.CmdPromote, wire.Promote{
+		Model: schedulertest.Rasch, Version: m.Versions, Stage: wire.Production, Force: true, Admin: true, Reason: "test",
+	})
 }
 
 const fromAttempts = "source: {kind: attempts}\n"

@@ -19,7 +19,10 @@ func submitRetraining(h *schedulertest.Traffic) string {
 	if len(due) != 1 {
 		h.T.Fatalf("%d models are due, want 1", len(due))
 	}
-	h.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "weekly", Spec: schedulertest.Weekly}, Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}}})
+	h.Must(wire.CmdSubmitJob, wire.SubmitJob{
+		Job:    wire.Job{ID: "weekly", Spec: schedulertest.Weekly},
+		Stages: []wire.Stage{{Name: "one", Kind: stagekind.Noop, Run: jobfile.Batch, Tasks: 1}},
+	})
 	old := *due[0]
 	old.Job = "weekly"
 	c, err := expand.Retrain(h.Store.Read(), &old, wire.ModelManifest{})
@@ -70,14 +73,16 @@ func TestDueRetrainings_WaitsForRolloutInProgress(t *testing.T) {
 
 func TestLearnedModels_ListsStepsMissingForErasureCertificate(t *testing.T) {
 	h := schedulertest.Learned(t)
-	h.Must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{{Salt: []byte("s"), ID: "ada"}, {Salt: []byte("s"), ID: "bob"}}})
+	students := []wire.ForgottenStudent{{Salt: []byte("s"), ID: "ada"}, {Salt: []byte("s"), ID: "bob"}}
+	h.Must(wire.CmdForgetStudents, wire.ForgetStudents{Students: students})
 	expect := func(student, want string) {
 		t.Helper()
 		for _, f := range h.Store.Read().ForgottenStudents(nil) {
 			if f.ID != student {
 				continue
 			}
-			if _, missing := retrain.LearnedModels(h.Store.Read(), f); !strings.Contains(strings.Join(missing, "; "), want) || (want == "") != (len(missing) == 0) {
+			_, missing := retrain.LearnedModels(h.Store.Read(), f)
+			if !strings.Contains(strings.Join(missing, "; "), want) || (want == "") != (len(missing) == 0) {
 				t.Errorf("%s: missing is %q, want %q", student, missing, want)
 			}
 		}

@@ -165,7 +165,9 @@ func TestRollout_ManualChangeInvalidatesPendingDecision(t *testing.T) {
 	if len(decisions) != 1 || decisions[0].Number != wire.CmdMoveTraffic {
 		t.Fatalf("decided %+v", decisions)
 	}
-	h.Must(wire.CmdMoveTraffic, wire.MoveTraffic{Model: schedulertest.Rasch, Routes: []wire.Route{{Version: 1, Percent: 100}}, Force: true, Admin: true, Reason: "by hand"})
+	h.Must(wire.CmdMoveTraffic, wire.MoveTraffic{
+		Model: schedulertest.Rasch, Routes: []wire.Route{{Version: 1, Percent: 100}}, Force: true, Admin: true, Reason: "by hand",
+	})
 	if out := h.Apply(decisions[0].Number, decisions[0].Body); out.Code != wire.CodeConflict {
 		t.Errorf("the leader's decision goes over a person's: %+v", out)
 	}
@@ -292,7 +294,8 @@ func TestRollout_ConvergesToOneLiveVersionUnderRandomOperations(t *testing.T) {
 		if d.Status == wire.Ended && len(d.Jobs) == 0 {
 			return
 		}
-		if d.Status != wire.Live && d.Status != wire.RolledBack || len(d.Routes) != 1 || len(d.Jobs) != 1 || len(h.Store.Read().Replicas(schedulertest.Rasch)) != 1 {
+		isSettled := d.Status == wire.Live || d.Status == wire.RolledBack
+		if !isSettled || len(d.Routes) != 1 || len(d.Jobs) != 1 || len(h.Store.Read().Replicas(schedulertest.Rasch)) != 1 {
 			rt.Fatalf("in the end: %+v, %v", d, h.Store.Read().Replicas(schedulertest.Rasch))
 		}
 	})

@@ -9,7 +9,8 @@ import (
 )
 
 // Weekly is a stored job file whose upload was erased.
-const Weekly = "name: weekly\nkind: pipeline\ndata: {events: sha256:forgotten}\nregister: {model: rasch, promote: true}\ntune: {trials: 3, space: {train.lr: {low: 0.001, high: 0.01}}}\ncross_validate: {folds: 2}\ndeploy: {replicas: 2}\n"
+const Weekly = "name: weekly\nkind: pipeline\ndata: {events: sha256:forgotten}\nregister: {model: rasch, promote: true}\n" +
+	"tune: {trials: 3, space: {train.lr: {low: 0.001, high: 0.01}}}\ncross_validate: {folds: 2}\ndeploy: {replicas: 2}\n"
 
 // Learned returns a cluster whose production version 1 was trained on the data of an erased student.
 func Learned(t *testing.T) *Traffic {

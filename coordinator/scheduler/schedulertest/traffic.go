@@ -124,7 +124,8 @@ func (h *Traffic) ServeNow(version int) {
 // StartReplica assigns the first replica of a version to n1, and marks the replica as ready.
 func (h *Traffic) StartReplica(version int) {
 	h.T.Helper()
-	h.Must(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: h.Deployment().Jobs[version] + "/serve/0", Node: "n1", Session: "s"}}})
+	task := h.Deployment().Jobs[version] + "/serve/0"
+	h.Must(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: task, Node: "n1", Session: "s"}}})
 	h.Ready()
 }
 
