@@ -85,6 +85,12 @@ var upwardImports = map[string]string{
 	"bench/learning → cli/node":                       "the benchmark trains its models with a real pipeline, on a cluster in its own process",
 }
 
+// independentPackages lists the pairs of packages that must not import each other, each with its reason.
+var independentPackages = map[[2]string]string{
+	{"coordinator/scheduler/placement", "coordinator/scheduler/expand"}: "expansion decides what a job runs and placement decides " +
+		"where, so they communicate only through the stages in the state, which an earlier release may have expanded",
+}
+
 type goPackage struct {
 	ImportPath string
 	Doc        string
@@ -187,6 +193,24 @@ func TestLayers_ServicesDoNotImportEachOther(t *testing.T) {
 	}
 	if known != len(services) {
 		t.Errorf("found only %d of the %d services: update the list", known, len(services))
+	}
+}
+
+func TestLayers_IndependentPackagesDoNotImportEachOther(t *testing.T) {
+	t.Parallel()
+	imports := map[string][]string{}
+	for _, p := range listPackages(t) {
+		imports[p.ImportPath] = p.Imports
+	}
+	for pair, reason := range independentPackages {
+		for k, path := range pair {
+			if _, exists := imports[path]; !exists {
+				t.Errorf("%s no longer exists: update independentPackages", path)
+			}
+			if other := pair[1-k]; slices.Contains(imports[path], "cohort/"+other) {
+				t.Errorf("%s must not import %s: %s", path, other, reason)
+			}
+		}
 	}
 }
 
