@@ -1,6 +1,6 @@
 // Package jobfile parses and validates job files and the job-related sections of the coordinator's
 // configuration file. It defines their types and defaults. ParseSpec reports all errors in a file
-// at once, each with its line number. Package placement expands a job file into stages.
+// at once, each with its line number. Package expand turns a job file into stages.
 package jobfile
 
 import (

@@ -272,7 +272,7 @@ func RunOf(s *wire.Schedule, f wire.Firing, run expand.Run) (wire.Job, []wire.St
 	return expandJob(job, run)
 }
 
-// expandJob parses the job's file and returns the job with its stages. If Submit adds defaults or exclusions to the
+// expandJob parses the job's file and returns the job with its stages. If expand.Submit adds defaults or exclusions to the
 // file, the returned job has the new text and hash.
 func expandJob(j wire.Job, run expand.Run) (wire.Job, []wire.Stage, error) {
 	s, err := expand.Submit(j.Spec, run)
