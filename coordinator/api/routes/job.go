@@ -322,6 +322,7 @@ func (a *api) getJob(r *http.Request, v *state.View, on *state.Watch) (wire.JobV
 	}
 	v.DescribeSearchedValues(&view)
 	view.IdleNote = idleNote(v, j)
+	addReservations(v, &view, a.Now().UnixMilli())
 	view.Warning = a.warnings.of(j)
 	if unreachable := a.unreachableWarning(v, j); unreachable != "" {
 		view.Warning = strings.TrimSuffix(unreachable+"; "+view.Warning, "; ")

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -26,10 +28,8 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	v.shortenJobGates(&view)
 	v.addOutcome(&view)
 	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
-	if ready != nil && j.Reason != "" {
-		if explained := v.withWaitReason(w, ready); explained != ready { // a copy, so it has a better reason
-			view.Reason = "stage " + ready.Name + " " + explained.Reason
-		}
+	if ready != nil {
+		view.Reason = cmp.Or(v.explainJobWait(w, j, ready), view.Reason)
 	}
 	if limit == 0 {
 		view.Spec = "" // job lists do not need the job file, which may be long
@@ -40,7 +40,7 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	for k, s := range stages {
 		stages[k] = v.withWaitReason(w, s)
 	}
-	if reason := v.explainFirstTooLarge(w, stages); reason != "" {
+	if reason := v.explainFirstTooLarge(w, stages); reason != "" && !strings.HasPrefix(view.Reason, reason) {
 		view.Reason = reason
 	}
 
@@ -60,6 +60,18 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 		view.Stages = append(view.Stages, v.stageView(w, s, parts))
 	}
 	return view
+}
+
+// explainJobWait returns a better reason than the stored reason why a job waits for its first ready stage, or "".
+func (v *View) explainJobWait(w *Watch, j *wire.Job, ready *wire.Stage) string {
+	if j.Reason == "" && ready.Status != wire.Running { // another stage runs
+		return ""
+	}
+	explained := v.withWaitReason(w, ready)
+	if explained == ready { // not a copy, so it has no better reason
+		return ""
+	}
+	return "stage " + ready.Name + " " + explained.Reason
 }
 
 // mergedResult merges the result objects of a job's stages, except those of parts.
@@ -105,13 +117,18 @@ func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.Stag
 			tasks = append(tasks, v.Tasks(nil, s.Job, part.Name)...)
 		}
 	}
-	var earlier []wire.TrainingWorker
-	if s.Status.Final() { // a running stage lists the workers that it has now
-		earlier = v.workerHistory(w, s).Workers
-	}
-	view.Workers = workersOf(tasks, earlier)
+	view.Workers = v.listStageWorkers(w, s, tasks)
 	view.Usage = sumUsage(tasks)
 	return view
+}
+
+// listStageWorkers returns the workers of a stage. An unfinished elastic stage lists only the workers that it has now.
+func (v *View) listStageWorkers(w *Watch, s *wire.Stage, tasks []*wire.Task) []string {
+	if s.Run != jobfile.Elastic || s.Status.Final() {
+		return workersOf(tasks, v.workerHistory(w, s).Workers)
+	}
+	isAbsent := func(task *wire.Task) bool { return task.Status != wire.Running }
+	return workersOf(slices.DeleteFunc(slices.Clone(tasks), isAbsent), nil)
 }
 
 // stagesToShow picks the most relevant stages, up to the limit. It prefers failed, running and ready stages, then the

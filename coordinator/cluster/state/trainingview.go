@@ -30,10 +30,18 @@ func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
 		view.Limit = stage.Limit
 	}
 	for rank, member := range round.Members {
-		view.Members = append(view.Members, wire.MemberView{Member: member, Rank: rank})
+		if stage.Status != wire.Pending || v.isRunning(member) { // a waiting stage has no newer round that omits its lost members
+			view.Members = append(view.Members, wire.MemberView{Member: member, Rank: rank})
+		}
 	}
 	addHistory(view, v.workerHistory(w, stage))
 	return view
+}
+
+// isRunning reports whether a member still holds its task.
+func (v *View) isRunning(m wire.Member) bool {
+	task, ok := v.Task(nil, m.Task)
+	return ok && task.Status == wire.Running && task.Token == m.Token
 }
 
 // workerHistory returns a stage's worker history, which is empty if the stage has none.

@@ -7,6 +7,27 @@ import (
 	"cohort/coordinator/wire"
 )
 
+// describeShortfall returns a clause if a ready stage needs several tasks at once and has fewer, or else "".
+func (v *View) describeShortfall(w *Watch, s *wire.Stage) string {
+	minimum := s.Min
+	if s.Run == jobfile.Gang {
+		minimum = s.Tasks
+	}
+	if minimum <= 1 || s.Waits > 0 || s.Status.Final() {
+		return ""
+	}
+	held := 0
+	for _, task := range v.Tasks(w, s.Job, s.Name) {
+		if task.Status != wire.Pending {
+			held++
+		}
+	}
+	if held >= minimum {
+		return ""
+	}
+	return fmt.Sprintf("it has %d of its minimum of %d workers", held, minimum)
+}
+
 // explainTooManyTasks returns an explanation if a stage must start more tasks together than the usable workers can hold, even
 // when they are idle. It returns "" if they have room, or if no worker can hold any task.
 func (v *View) explainTooManyTasks(w *Watch, s *wire.Stage) string {

@@ -5,6 +5,7 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 )
 
@@ -85,24 +86,8 @@ func backfillJob(b *wire.Backfill, at int64) wire.Job {
 	}
 }
 
-// FindBlockingJob returns a job that has a higher priority than the backfill and has an unassigned task, or nil if there is
-// none. While such a job exists, the backfill starts no runs. Otherwise, new backfill runs would take each node as it
-// becomes free, and would starve a job that needs several nodes at once.
+// FindBlockingJob returns a job that has a higher priority than the backfill and waits for room, or nil if there is none. While
+// such a job exists, the backfill starts no runs, because they would compete with that job.
 func FindBlockingJob(v *state.View, b *wire.Backfill) *wire.Job {
-	for _, j := range v.OpenJobs() {
-		if j.Priority > b.Priority && hasPendingTask(v, j) {
-			return j
-		}
-	}
-	return nil
-}
-
-// hasPendingTask reports whether a job has a runnable task that is not assigned to a node.
-func hasPendingTask(v *state.View, j *wire.Job) bool {
-	for s := range v.Ready(j.ID) {
-		for range v.Pending(j.ID, s.Name) {
-			return true
-		}
-	}
-	return false
+	return placement.FindWaitingJob(v, b.Priority)
 }

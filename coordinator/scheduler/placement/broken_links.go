@@ -75,7 +75,7 @@ func (p *planner) recallOutsiders(s *wire.Stage) {
 	slices.Reverse(outsiders)
 	for _, k := range outsiders[:max(min(len(outsiders), dispensable), 0)] {
 		peers := strings.Join(p.broken.cutFrom(k.Node, team), ", ")
-		p.recallTasks([]wire.TokenOf{tokenOf(k)}, "released, because worker "+k.Node+" has no connection with "+peers)
+		p.recallTasks([]*wire.Task{k}, "released, because worker "+k.Node+" has no connection with "+peers)
 	}
 }
 

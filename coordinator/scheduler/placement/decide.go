@@ -25,21 +25,30 @@ const maxPlacements = 256
 // or not at all. An elastic stage first gets its minimum number of tasks. After all jobs of the same priority have been
 // considered, it grows onto the nodes and GPUs that it does not use yet, up to its limit (see LimitGrowth).
 //
-// A task on a CPU gets only the cores that its stage requests, and borrows more from its worker; see grantsSpareCores. If a
-// job finds no capacity, it preempts (recalls) elastic tasks of lower priority.
+// A task on a CPU gets only the cores that its stage requests, and borrows more from its worker; see grantsSpareCores. A stage
+// that finds no room recalls elastic tasks, or else reserves resources; see postpone.
 func Decide(v *state.View, now int64) (decisions []scheduler.Decision, next int64) {
 	p := newPlanner(v, now)
-	for _, n := range v.Nodes(nil) {
+	p.decide()
+	if p.next == math.MaxInt64 {
+		p.next = 0
+	}
+	return p.decisions, p.next
+}
+
+func (p *planner) decide() {
+	for _, n := range p.v.Nodes(nil) {
 		if n.Status == wire.NodeDraining {
 			p.drainNode(n)
 		}
 	}
 
-	jobs := v.OpenJobs()
+	jobs := p.v.OpenJobs()
 	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.Priority, a.Priority) })
 	p.recallUnreachable(jobs)
 	p.largestWaiting = p.findLargestWaiting(jobs)
-	for len(jobs) > 0 && !p.isPreempting {
+	for len(jobs) > 0 {
+		p.lowestPriority = jobs[len(jobs)-1].Priority
 		n := countTopPriority(jobs)
 		p.placeJobs(jobs[:n])
 		jobs = jobs[n:]
@@ -48,10 +57,6 @@ func Decide(v *state.View, now int64) (decisions []scheduler.Decision, next int6
 	if len(p.batch) > 0 {
 		p.decisions = append(p.decisions, scheduler.Decision{Number: wire.CmdAssign, Body: wire.Assign{Placements: p.batch}})
 	}
-	if p.next == math.MaxInt64 {
-		p.next = 0
-	}
-	return p.decisions, p.next
 }
 
 // countTopPriority returns how many jobs at the start of the list have the same priority as the first job.
@@ -68,40 +73,59 @@ func countTopPriority(jobs []*wire.Job) int {
 func stageID(s *wire.Stage) string { return s.Job + "/" + s.Name }
 
 // placeJobs assigns as many tasks as possible for jobs that have the same priority. It then grows their elastic stages,
-// and preempts lower-priority tasks for the tasks that did not fit.
+// and preempts lower-priority tasks for the growth that did not fit.
 func (p *planner) placeJobs(jobs []*wire.Job) {
+	p.turn.priority = jobs[0].Priority
 	p.growing = nil
-	p.unplaced = nil
+	p.unplacedGrowth = nil
+	p.hasUnplaced = false
+	p.recallable = p.findRecallable()
 	for _, j := range jobs {
 		for s := range p.v.Ready(j.ID) {
-			// On a full cluster, skip the rest of the job. At least one stage must be recorded as unplaced first, so
-			// that recallLower can preempt for it.
-			if p.isFull(s) && len(p.unplaced) > 0 {
+			// Once a full cluster has nothing to recall, skip the rest of the job.
+			if p.hasUnplaced && len(p.recallable) == 0 && p.isFull(s) {
 				break
 			}
 			p.placeStage(s)
 		}
 	}
 	p.growElastic()
-	p.recallLower(jobs[0].Priority)
+	for _, u := range p.unplacedGrowth {
+		p.beginTurn(u.s, false)
+		p.makeRoom(u)
+	}
 }
 
 // planner holds the decisions of one call to Decide, and the resources that remain free.
 type planner struct {
-	v            *state.View
-	now, next    int64
-	nodes        []*wire.Node
-	broken       brokenLinks
-	free         map[string]wire.Resources // by node, after the assignments so far
-	replicas     map[string]map[string]int // running replicas per node, keyed by JOB/STAGE and then by node
-	load         map[string]int            // see servingLoad; nil until its first use
-	occupied     map[string]places         // nodes and GPUs that each elastic stage uses, by JOB/STAGE
-	growing      []growingStage
-	unplaced     []unplacedTasks
-	isPreempting bool // true while preemption frees capacity for a job; jobs of lower priority then get no assignments
-	batch        []wire.Placement
-	decisions    []scheduler.Decision
-	placed       int
+	v         *state.View
+	now, next int64
+	nodes     []*wire.Node
+	broken    brokenLinks
+	free      map[string]wire.Resources // by node, after the assignments so far
+	replicas  map[string]map[string]int // running replicas per node, keyed by JOB/STAGE and then by node
+	load      map[string]int            // see servingLoad; nil until its first use
+	occupied  map[string]places         // nodes and GPUs that each elastic stage uses, by JOB/STAGE
+	batch     []wire.Placement
+	decisions []scheduler.Decision
+	placed    int
+
+	elasticTasks   []*wire.Task        // the running tasks of elastic stages on usable nodes
+	leaving        map[*wire.Task]bool // the running tasks that have been recalled
+	belowMinimum   map[string]bool     // the elastic stages that have some tasks, but too few, by JOB/STAGE
+	reservations   []reservation       // in the order of the queue
+	priorities     map[string]int      // see priorityOf
+	lowestPriority int                 // of all open jobs
+
+	// These fields describe the jobs of the current priority.
+	turn           turn
+	growing        []growingStage
+	unplacedGrowth []unplacedTasks
+	hasUnplaced    bool
+	recallable     []*wire.Task // see findRecallable
+
+	explainedJob string            // see ExplainReservations
+	explanations map[string]string // by stage name
 
 	reservedGPUs   places // GPUs that are held back for waiting stages
 	largestWaiting int    // largest GPU share that a stage is waiting for, in percent; see rankGPU
@@ -120,6 +144,9 @@ func newPlanner(v *state.View, now int64) *planner {
 		replicas:     map[string]map[string]int{},
 		occupied:     map[string]places{},
 		reservedGPUs: places{},
+		leaving:      map[*wire.Task]bool{},
+		belowMinimum: map[string]bool{},
+		priorities:   map[string]int{},
 
 		tenants:           map[string][]tenant{},
 		reservedProcesses: map[string]string{},
@@ -130,7 +157,7 @@ func newPlanner(v *state.View, now int64) *planner {
 		running := v.TasksOf(nil, n.ID)
 		for _, k := range running {
 			if s, ok := v.Stage(nil, k.Job, k.Stage); ok {
-				p.addTenant(n, k, s)
+				p.addRunningTask(n, k, s)
 			}
 		}
 		if n.Usable() {
@@ -139,6 +166,21 @@ func newPlanner(v *state.View, now int64) *planner {
 		}
 	}
 	return p
+}
+
+// addRunningTask records that task k of stage s runs on a node.
+func (p *planner) addRunningTask(n *wire.Node, k *wire.Task, s *wire.Stage) {
+	p.addTenant(n, k, s, k.Granted)
+	if k.Recalled != "" {
+		p.leaving[k] = true
+	}
+	if s.Run != jobfile.Elastic || !n.Usable() {
+		return
+	}
+	p.elasticTasks = append(p.elasticTasks, k)
+	if _, isKnown := p.belowMinimum[stageID(s)]; !isKnown && s.Min > 1 {
+		p.belowMinimum[stageID(s)] = p.countMissing(s) > 0
+	}
 }
 
 // isFull reports whether no task of the stage can be assigned now. That is the case if maxPlacements is reached, or if
@@ -165,6 +207,7 @@ func (p *planner) placeStage(s *wire.Stage) {
 		return
 	}
 	s = withMemoryEstimate(p.v, s)
+	p.beginTurn(s, false)
 
 	switch s.Run {
 	case jobfile.Elastic:
@@ -188,7 +231,7 @@ func withMemoryEstimate(v *state.View, s *wire.Stage) *wire.Stage {
 }
 
 // assignableTasks returns a stage's pending tasks whose retry backoff is over, and requests a wake-up for the others.
-// It returns at most maxPlacements tasks, unless the stage is a gang.
+// It returns at most maxPlacements tasks, unless more must start together.
 func (p *planner) assignableTasks(s *wire.Stage) (tasks []*wire.Task) {
 	for k := range p.v.Pending(s.Job, s.Name) {
 		// Ignore a backoff that is longer than MaxPause. It means that this leader's clock was set back or is behind
@@ -198,7 +241,7 @@ func (p *planner) assignableTasks(s *wire.Stage) (tasks []*wire.Task) {
 			continue
 		}
 		tasks = append(tasks, k)
-		if len(tasks) >= maxPlacements && s.Run != jobfile.Gang {
+		if len(tasks) >= max(maxPlacements, s.Min) && s.Run != jobfile.Gang {
 			break
 		}
 	}
@@ -210,7 +253,9 @@ func (p *planner) placeIndependent(s *wire.Stage, tasks []*wire.Task) {
 	for assigned, k := range tasks {
 		o, ok := p.bestRetryOffer(s, nil, k.PastFailures())
 		if !ok || p.placed >= maxPlacements {
-			p.postpone(s, len(tasks)-assigned, 1)
+			hasStarted := assigned > 0 || p.hasRunningTask(s)
+			isGrowth := hasStarted && s.Run != jobfile.Service // a service needs all its tasks, because none of them ends
+			p.postpone(unplacedTasks{s: s, tasks: len(tasks) - assigned, minTasks: 1, isGrowth: isGrowth})
 			return
 		}
 		if stagekind.Of(s.Kind).Apart {
@@ -220,12 +265,11 @@ func (p *planner) placeIndependent(s *wire.Stage, tasks []*wire.Task) {
 	}
 }
 
-// postpone records that no node has room for some tasks of a stage. The stage can make progress only if at least
-// minTasks of these tasks are placed together.
-func (p *planner) postpone(s *wire.Stage, tasks, minTasks int) {
-	p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: tasks, minTasks: minTasks, reserved: p.reservedGPUs})
-	p.reserveGPUs(s, minTasks)
-	p.reserveProcess(s)
+func (p *planner) hasRunningTask(s *wire.Stage) bool {
+	for range p.v.RunningTasks(s.Job, s.Name) {
+		return true
+	}
+	return false
 }
 
 // placeGang assigns all tasks of a gang, or none.
@@ -240,7 +284,7 @@ func (p *planner) placeGang(s *wire.Stage, tasks []*wire.Task) {
 			p.free = freeBefore
 			p.tenants = tenantsBefore
 			p.placed -= len(placements)
-			p.postpone(s, len(tasks), len(tasks))
+			p.postpone(unplacedTasks{s: s, tasks: len(tasks), minTasks: len(tasks)})
 			return
 		}
 		placements = append(placements, p.assignTask(k, s, o))

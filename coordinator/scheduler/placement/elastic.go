@@ -26,15 +26,18 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		running++
 	}
 	p.occupied[stageID(s)] = occupied
+	missing := max(s.Min-running, 0)
+	if len(pending) < missing {
+		return // some tasks wait for their retry
+	}
+	p.beginTurn(s, missing > 0 && s.Started > 0)
 
 	g := growingStage{s: s, failed: failuresOf(p.v.Tasks(nil, s.Job, s.Name)), first: len(p.batch)}
 	freeBefore := maps.Clone(p.free)
 	tenantsBefore := maps.Clone(p.tenants)
 	occupiedBefore := maps.Clone(occupied)
-	for _, k := range pending {
-		if running+g.placed >= s.Min {
-			break
-		}
+	growth := growthTasks(s, pending[missing:], running+missing)
+	for _, k := range pending[:missing] {
 		o, ok := p.memberOffer(s, occupied, g.failed)
 		if !ok { // the minimum does not fit, so undo the assignments so far
 			p.free = freeBefore
@@ -42,24 +45,30 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 			p.batch = p.batch[:g.first]
 			p.placed -= g.placed
 			p.occupied[stageID(s)] = occupiedBefore
-			p.postpone(s, len(pending), s.Min-running)
+			isImminent := p.postpone(unplacedTasks{s: s, tasks: missing, minTasks: missing})
+			if isImminent && len(growth) > 0 {
+				p.postponeGrowth(s, len(growth))
+			}
 			return
 		}
 		occupied.add(o.node.ID, o.granted)
 		p.batch = append(p.batch, p.assignTask(k, s, o))
 		g.placed++
 	}
+	delete(p.belowMinimum, stageID(s))
+	g.pending = growth
+	p.growing = append(p.growing, g)
+}
 
-	// Leave the other tasks to growElastic.
-	g.pending = pending[g.placed:]
+// growthTasks returns those of the pending tasks by which an elastic stage with the given number of tasks may grow.
+func growthTasks(s *wire.Stage, pending []*wire.Task, size int) []*wire.Task {
 	if s.Kind == stagekind.Extract && s.Plan == "" {
-		g.pending = nil // the source may be unreachable, or have nothing new
+		return nil // the source may be unreachable, or have nothing new
 	}
 	if s.Limit > 0 {
-		room := max(s.Limit-running-g.placed, 0)
-		g.pending = g.pending[:min(len(g.pending), room)]
+		return pending[:min(len(pending), max(s.Limit-size, 0))]
 	}
-	p.growing = append(p.growing, g)
+	return pending
 }
 
 // memberOffer returns the best offer for a task that an elastic stage needs for its minimum. It prefers the nodes that can share a
@@ -94,6 +103,7 @@ func (p *planner) memberOfferAmong(nodes []*wire.Node, s *wire.Stage, occupied p
 // to the newly assigned tasks.
 func (p *planner) growElastic() {
 	for _, g := range p.growing {
+		p.beginTurn(g.s, false)
 		occupied := p.occupied[stageID(g.s)]
 		var indices []int // of the stage's placements in p.batch
 		for k := range g.placed {
@@ -119,7 +129,8 @@ func (p *planner) growElastic() {
 
 // postponeGrowth records that no node has room for the tasks by which an elastic stage could grow.
 func (p *planner) postponeGrowth(s *wire.Stage, tasks int) {
-	p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: tasks, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs})
+	u := unplacedTasks{s: s, tasks: tasks, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs}
+	p.unplacedGrowth = append(p.unplacedGrowth, u)
 }
 
 // spreadCores grants spare cores round-robin to the placements at the given indices of p.batch. It stops when no

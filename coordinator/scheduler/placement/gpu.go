@@ -96,7 +96,7 @@ func (p *planner) reserveGPUs(s *wire.Stage, missing int) {
 		return // enough GPUs have room, so the stage waits for another resource
 	}
 
-	// Copy the map, because earlier entries of p.unplaced still refer to the old reservations.
+	// Copy the map, because earlier unplaced tasks still refer to the old reservations.
 	p.reservedGPUs = maps.Clone(p.reservedGPUs)
 	for _, gpu := range emptiest {
 		var share wire.Resources
@@ -114,7 +114,7 @@ func (p *planner) grantsSpareCores(granted wire.Resources) bool {
 // spareCores returns the number of a node's free cores that may be granted as extra cores. It holds back one core for
 // each GPU that has room for another task, up to half of the node's cores.
 func (p *planner) spareCores(n *wire.Node) int {
-	free := p.free[n.ID]
+	free := p.available(n.ID)
 	gpusWithRoom := 0
 	for _, percent := range free.GPUs {
 		if percent > 0 {

@@ -15,6 +15,8 @@ import (
 // tenant is a task that runs in a worker's process, or that the planner has assigned there. Services are not tenants.
 type tenant struct {
 	task       *wire.Task
+	node       string
+	granted    wire.Resources
 	isIsolated bool
 }
 
@@ -22,10 +24,11 @@ type tenant struct {
 func processOf(n *wire.Node) string { return cmp.Or(n.Group, n.ID) }
 
 // addTenant records that task k of stage s runs on a node.
-func (p *planner) addTenant(n *wire.Node, k *wire.Task, s *wire.Stage) {
+func (p *planner) addTenant(n *wire.Node, k *wire.Task, s *wire.Stage, granted wire.Resources) {
 	if s.Run != jobfile.Service {
 		process := processOf(n)
-		p.tenants[process] = append(p.tenants[process], tenant{task: k, isIsolated: state.NeedsIsolation(s)})
+		added := tenant{task: k, node: n.ID, granted: granted, isIsolated: state.NeedsIsolation(s)}
+		p.tenants[process] = append(p.tenants[process], added)
 	}
 }
 
@@ -38,7 +41,7 @@ func (p *planner) admits(n *wire.Node, s *wire.Stage, tenants []tenant) bool {
 		return false
 	}
 	// A stage may grow where it already runs. Otherwise two elastic stages could keep each other below their minimum.
-	if slices.ContainsFunc(tenants, func(t tenant) bool { return t.task.Job == s.Job && t.task.Stage == s.Name }) {
+	if slices.ContainsFunc(tenants, func(t tenant) bool { return belongsTo(t.task, s) }) {
 		return true
 	}
 	if owner := p.reservedProcesses[processOf(n)]; owner != "" && owner != stageID(s) {
@@ -48,12 +51,6 @@ func (p *planner) admits(n *wire.Node, s *wire.Stage, tenants []tenant) bool {
 		return len(tenants) == 0
 	}
 	return !slices.ContainsFunc(tenants, func(t tenant) bool { return t.isIsolated })
-}
-
-// tenantsWithout returns the tenants that remain in a node's process once the recalled tasks and the given tasks have left.
-func (p *planner) tenantsWithout(n *wire.Node, leaving []*wire.Task) []tenant {
-	isLeaving := func(t tenant) bool { return t.task.Recalled != "" || slices.Contains(leaving, t.task) }
-	return slices.DeleteFunc(slices.Clone(p.tenants[processOf(n)]), isLeaving)
 }
 
 // reserveProcess withholds one busy worker from later jobs, if the waiting stage is isolated. Otherwise a steady supply of

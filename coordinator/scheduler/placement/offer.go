@@ -61,7 +61,8 @@ func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources,
 	fewestFailures := math.MaxInt
 	for gpu, freePercent := range free.GPUs {
 		isUsable := s.GPU != 0 && freePercent >= n.GPUShare(gpu, s) && !takenGPUs[gpu] && n.GPURuns(gpu, s)
-		if !isUsable {
+		isFaulty := gpu < len(n.GPUs) && n.GPUs[gpu].Fault != ""
+		if !isUsable || isFaulty {
 			continue
 		}
 		gpuFailures := failed.countOnGPU(n.ID, gpu)
@@ -101,7 +102,7 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 // bestOfferAmong is like bestRetryOffer, but considers only the given nodes.
 func (p *planner) bestOfferAmong(nodes []*wire.Node, s *wire.Stage, taken places, failed failures) (best offer, found bool) {
 	for _, n := range nodes {
-		unreserved := p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID])
+		unreserved := p.reservedGPUs.subtractFrom(n.ID, p.available(n.ID))
 		o, ok := p.retryOfferOf(s, n, unreserved, taken, failed)
 		isBest := ok && (!found || p.isBetter(s, o, best))
 		if isBest && p.admits(n, s, p.tenants[processOf(n)]) {
@@ -150,7 +151,7 @@ func (p *planner) assignTask(k *wire.Task, s *wire.Stage, o offer) wire.Placemen
 		o.granted.Cores = max(o.granted.Cores, p.spareCores(n))
 	}
 	p.free[n.ID] = p.free[n.ID].Less(o.granted)
-	p.addTenant(n, k, s)
+	p.addTenant(n, k, s, o.granted)
 	p.placed++
 	return wire.Placement{Task: k.ID, Node: n.ID, Session: n.Session, Granted: o.granted}
 }

@@ -1,0 +1,175 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// byNode has an amount of resources for each node ID.
+type byNode map[string]wire.Resources
+
+// A reservation withholds resources from stages that come later in the queue, so that a waiting stage eventually fits. It may
+// exceed what is free. Reservations are not stored: each call of Decide makes them again.
+type reservation struct {
+	stage     *wire.Stage
+	priority  int
+	resources byNode
+
+	isImminent bool // the stage waits only for recalled tasks to leave
+	outranks   bool // the stage waits only for tasks of lower priority
+	keepsPlace bool // the stage has lost its minimum after it had started
+}
+
+// turn describes the stage that the planner is considering.
+type turn struct {
+	priority   int
+	isService  bool
+	isResuming bool   // the stage has started earlier, and is about to regain its minimum
+	withheld   byNode // the sum of the reservations that bind the stage
+}
+
+// beginTurn makes s the stage that the planner considers. The priority stays the same.
+func (p *planner) beginTurn(s *wire.Stage, isResuming bool) {
+	p.turn.isService = s.Run == jobfile.Service
+	p.turn.isResuming = isResuming
+	p.turn.withheld = nil
+	if len(p.reservations) > 0 {
+		p.turn.withheld = p.sumReservations(p.isBoundBy)
+	}
+}
+
+// isBoundBy reports whether the stage whose turn it is must respect a reservation. A stage that keeps its place does not hold
+// back other stages below their minimum, because one of them may be able to continue sooner.
+func (p *planner) isBoundBy(r reservation) bool {
+	switch {
+	case p.turn.isService:
+		return false
+	case r.isImminent, r.outranks && p.turn.priority < r.priority:
+		return true
+	default:
+		return r.keepsPlace && !p.turn.isResuming
+	}
+}
+
+func (p *planner) sumReservations(includes func(reservation) bool) byNode {
+	sum := byNode{}
+	for _, r := range p.reservations {
+		if !includes(r) {
+			continue
+		}
+		for node, resources := range r.resources {
+			sum[node] = sum[node].Plus(resources)
+		}
+	}
+	return sum
+}
+
+// available returns the free resources of a node that the stage whose turn it is may use.
+func (p *planner) available(node string) wire.Resources {
+	withheld, ok := p.turn.withheld[node]
+	if !ok {
+		return p.free[node]
+	}
+	return atLeastZero(p.free[node].Less(withheld))
+}
+
+func atLeastZero(r wire.Resources) wire.Resources {
+	r.Cores = max(r.Cores, 0)
+	r.MemoryMB = max(r.MemoryMB, 0)
+	for k, percent := range r.GPUs {
+		r.GPUs[k] = max(percent, 0)
+	}
+	return r
+}
+
+// reserveMinimum reserves the resources that a waiting stage needs for its minimum, in two cases. A stage holds back lower
+// priorities if it fits once their tasks have ended. A stage that has lost its minimum holds back all later stages, if it can
+// ever fit again.
+func (p *planner) reserveMinimum(u unplacedTasks) {
+	if p.turn.priority == p.lowestPriority && !p.turn.isResuming {
+		return
+	}
+	r := reservation{stage: u.s, priority: p.turn.priority, keepsPlace: p.turn.isResuming}
+	all := func(reservation) bool { return true }
+	victims := p.findVictims(u)
+	yields := func(t tenant) bool {
+		return p.leaving[t.task] || p.priorityOf(t.task) < r.priority || slices.Contains(victims, t.task)
+	}
+	r.resources, r.outranks = p.planMinimum(u, p.sumReservations(all), yields)
+	fits := r.outranks
+	if !fits && r.keepsPlace {
+		r.resources, fits = p.planMinimum(u, p.sumReservations(all), isOutside(u.s))
+	}
+	if fits {
+		p.reservations = append(p.reservations, r)
+	}
+}
+
+// planMinimum returns the resources that u.minTasks tasks would get once the tenants that ends selects have ended. taken has
+// the resources that other stages would get, and is modified.
+//
+// Each task goes to the node that lacks the least. A reservation keeps that node from lacking more, so the choice settles on
+// nodes that drain, however often it is repeated.
+func (p *planner) planMinimum(u unplacedTasks, taken byNode, ends func(tenant) bool) (planned byNode, ok bool) {
+	planned = byNode{}
+	nodes := p.allowedNodes(u.s)
+	for range u.minTasks {
+		var best offer
+		var leastLack wire.Resources
+		for _, n := range nodes {
+			o, fits := p.offerAfter(u, n, taken[n.ID], nil, ends)
+			lack := atLeastZero(o.granted.Less(p.free[n.ID].Less(taken[n.ID])))
+			if fits && (best.node == nil || compareLack(lack, leastLack) < 0) {
+				best = o
+				leastLack = lack
+			}
+		}
+		if best.node == nil {
+			return nil, false
+		}
+		taken[best.node.ID] = taken[best.node.ID].Plus(best.granted)
+		planned[best.node.ID] = planned[best.node.ID].Plus(best.granted)
+	}
+	return planned, true
+}
+
+func compareLack(a, b wire.Resources) int {
+	return cmp.Or(cmp.Compare(slices.Max(a.GPUs[:]), slices.Max(b.GPUs[:])), cmp.Compare(a.MemoryMB, b.MemoryMB), cmp.Compare(a.Cores, b.Cores))
+}
+
+// offerAfter returns what a node would offer one of the unplaced tasks once the tenants that ends selects have ended. taken is
+// the part of the node's resources that other tasks would get. The task avoids the places in occupied.
+func (p *planner) offerAfter(u unplacedTasks, n *wire.Node, taken wire.Resources, occupied places, ends func(tenant) bool) (offer, bool) {
+	room := p.free[n.ID].Less(taken)
+	var staying []tenant
+	for _, t := range p.tenants[processOf(n)] {
+		if !ends(t) {
+			staying = append(staying, t)
+		} else if t.node == n.ID {
+			room = room.Plus(t.granted)
+		}
+	}
+	o, ok := p.offerOf(u.s, n, u.reserved.subtractFrom(n.ID, atLeastZero(room)), occupied)
+	return o, ok && p.admits(n, u.s, staying)
+}
+
+// isOutside returns a predicate for the tenants that do not belong to a stage.
+func isOutside(s *wire.Stage) func(tenant) bool {
+	return func(t tenant) bool { return !belongsTo(t.task, s) }
+}
+
+func belongsTo(k *wire.Task, s *wire.Stage) bool { return k.Job == s.Job && k.Stage == s.Name }
+
+// priorityOf returns the priority of a task's job.
+func (p *planner) priorityOf(k *wire.Task) int {
+	priority, ok := p.priorities[k.Job]
+	if !ok {
+		j, _ := p.v.Job(nil, k.Job)
+		priority = j.Priority
+		p.priorities[k.Job] = priority
+	}
+	return priority
+}

@@ -1,0 +1,181 @@
+package placement_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+// The invariants count how many tasks fit with their own arithmetic, and use no function of the scheduler for that.
+
+// countRoom returns how many further tasks of a stage fit on the ready workers, beside the tasks that stays selects.
+func countRoom(v *state.View, stage *wire.Stage, stays func(*wire.Task) bool) (room int) {
+	for _, n := range v.Nodes(nil) {
+		if n.Status != wire.NodeReady {
+			continue
+		}
+		free := n.Resources
+		for _, k := range v.TasksOf(nil, n.ID) {
+			if stays(k) {
+				free = free.Less(k.Granted)
+			}
+		}
+		fit := stage.Tasks
+		if stage.Resources.Cores > 0 {
+			fit = min(fit, free.Cores)
+		}
+		if stage.Resources.MemoryMB > 0 {
+			fit = min(fit, int(free.MemoryMB/stage.Resources.MemoryMB))
+		}
+		if stage.GPU > 0 {
+			fit = min(fit, free.GPUs[0]/stage.GPU+free.GPUs[1]/stage.GPU)
+		}
+		room += fit
+	}
+	return room
+}
+
+// countLacking returns how many more tasks a stage needs before it can work.
+func countLacking(v *state.View, stage *wire.Stage) int {
+	running := len(slices.Collect(v.RunningTasks(stage.Job, stage.Name)))
+	pending := len(slices.Collect(v.Pending(stage.Job, stage.Name)))
+	switch {
+	case stage.Run == jobfile.Elastic:
+		return max(stage.Min-running, 0)
+	case stage.Run == jobfile.Gang:
+		return pending
+	case stage.Run == jobfile.Batch && running > 0:
+		return 0
+	default:
+		return min(pending, 1)
+	}
+}
+
+func isService(v *state.View, k *wire.Task) bool {
+	stage, _ := v.Stage(nil, k.Job, k.Stage)
+	return stage.Run == jobfile.Service
+}
+
+func priorityOf(v *state.View, job string) int {
+	j, _ := v.Job(nil, job)
+	return j.Priority
+}
+
+// canEverWork reports whether a stage gets its minimum once all other tasks except services have ended.
+func canEverWork(v *state.View, stage *wire.Stage) bool {
+	stays := func(k *wire.Task) bool { return isService(v, k) || k.Job == stage.Job }
+	return countRoom(v, stage, stays) >= countLacking(v, stage)
+}
+
+// findUnfinishedThatFits serves the first invariant: once faults stop, every job that fits ends.
+func (s *simulation) findUnfinishedThatFits() *wire.Stage {
+	v := s.Store.Read()
+	for _, j := range v.OpenJobs() {
+		stage := s.stageOf(j.ID)
+		isServing := stage.Run == jobfile.Service && countLacking(v, stage) == 0
+		if j.Priority != streamPriority && !isServing && canEverWork(v, stage) {
+			return stage
+		}
+	}
+	return nil
+}
+
+// findFirstWaiting returns the first stage in the queue that lacks tasks and can ever work, or nil.
+func findFirstWaiting(v *state.View) (first *wire.Stage) {
+	for _, j := range v.OpenJobs() {
+		stage, _ := v.Stage(nil, j.ID, "s")
+		isWaiting := countLacking(v, stage) > 0 && canEverWork(v, stage)
+		if isWaiting && (first == nil || j.Priority > priorityOf(v, first.Job)) {
+			first = stage
+		}
+	}
+	return first
+}
+
+// competesForGPUs reports whether a stage needs a GPU that an earlier stage in the queue may have reserved for further tasks.
+func competesForGPUs(v *state.View, waiting *wire.Stage) bool {
+	return waiting.GPU > 0 && slices.ContainsFunc(v.OpenJobs(), func(j *wire.Job) bool {
+		stage, _ := v.Stage(nil, j.ID, "s")
+		isGrowing := stage.Run == jobfile.Batch && len(slices.Collect(v.Pending(j.ID, "s"))) > 0
+		return j.ID != waiting.Job && j.Priority >= priorityOf(v, waiting.Job) && stage.GPU > 0 && isGrowing
+	})
+}
+
+// checkPriorities checks the second invariant for the tasks that have started since the view before. If a waiting stage fits once
+// the tasks of lower priority have ended, a new task of lower priority neither takes a free place from it nor adds to its wait.
+func (s *simulation) checkPriorities(before *state.View) {
+	v := s.Store.Read()
+	waiting := findFirstWaiting(v)
+	if waiting == nil || competesForGPUs(v, waiting) {
+		return
+	}
+	lacking := countLacking(v, waiting)
+	isLower := func(k *wire.Task) bool { return priorityOf(v, k.Job) < priorityOf(v, waiting.Job) && !isService(v, k) }
+	isIntruder := func(k *wire.Task) bool { return isLower(k) && k.Token > before.Index() }
+	if countRoom(v, waiting, func(k *wire.Task) bool { return !isLower(k) }) < lacking {
+		return
+	}
+
+	if countRoom(v, waiting, func(k *wire.Task) bool { return !isLower(k) || isIntruder(k) }) < lacking {
+		s.fail("job %s must now wait for a new task of lower priority", waiting.Job)
+	}
+	placesNow := countRoom(v, waiting, func(*wire.Task) bool { return true })
+	placesBefore := countRoom(v, waiting, func(k *wire.Task) bool { return !isIntruder(k) })
+	if placesNow < min(placesBefore, lacking) {
+		s.fail("a new task of lower priority has taken a free place from job %s", waiting.Job)
+	}
+}
+
+// checkReasons checks the third invariant: every stage that cannot advance has a true reason.
+func (s *simulation) checkReasons() {
+	v := s.Store.Read()
+	for _, j := range v.OpenJobs() {
+		stage := s.stageOf(j.ID)
+		isServing := stage.Run == jobfile.Service && stage.Status == wire.Running
+		if countLacking(v, stage) == 0 || isServing {
+			continue
+		}
+		if problem := s.findUntruth(v, j, stage); problem != "" {
+			s.fail("job %s waits, but %s", j.ID, problem)
+		}
+	}
+}
+
+// findUntruth describes what is wrong with the view of a waiting stage, or returns "".
+func (s *simulation) findUntruth(v *state.View, j *wire.Job, stage *wire.Stage) string {
+	view := state.JobView(v, nil, j, state.AllStages)
+	shown := view.Stages[0]
+	running := slices.Collect(v.RunningTasks(j.ID, stage.Name))
+	isUnused := func(node string) bool {
+		return !slices.ContainsFunc(running, func(k *wire.Task) bool { return k.Node == node })
+	}
+	lacking := countLacking(v, stage)
+	minimum := len(running) + lacking
+	isPaused := slices.ContainsFunc(shown.TaskList, func(k wire.Task) bool { return k.Pause > s.Now })
+	fitsNow := countRoom(v, stage, func(*wire.Task) bool { return true }) >= lacking
+	fitsAlone := countRoom(v, stage, func(*wire.Task) bool { return false }) >= minimum
+	saysTooLarge := strings.Contains(shown.Reason, "can hold only") || strings.Contains(shown.Reason, "needs about")
+	saysMinimum := strings.Contains(shown.Reason, fmt.Sprintf("%d of its minimum of %d", len(running), minimum))
+	reservation := placement.ExplainReservations(v, j.ID, s.Now)[stage.Name]
+
+	switch {
+	case shown.Status != wire.Pending, shown.Reason == "", view.Reason == "":
+		return fmt.Sprintf("its stage is %s with the reason %q, and the job's reason is %q", shown.Status, shown.Reason, view.Reason)
+	case len(v.Waiting(j.ID)) != 1:
+		return "no alert would report it"
+	case stage.Run == jobfile.Elastic && slices.ContainsFunc(shown.Workers, isUnused):
+		return fmt.Sprintf("it lists the workers %v", shown.Workers)
+	case saysTooLarge && fitsAlone:
+		return fmt.Sprintf("it fits, although its reason is %q", shown.Reason)
+	case minimum > 1 && !saysMinimum:
+		return fmt.Sprintf("its reason %q does not say that it has %d of %d tasks", shown.Reason, len(running), minimum)
+	case !isPaused && fitsNow != (reservation != ""):
+		return fmt.Sprintf("the free resources suffice: %t, and the explanation is %q", fitsNow, reservation)
+	}
+	return ""
+}

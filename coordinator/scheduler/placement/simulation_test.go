@@ -1,0 +1,231 @@
+package placement_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/scheduler/schedulertest"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
+)
+
+const (
+	faultyTicks    = 25
+	calmTicks      = 400 // enough for all jobs to run one after the other
+	streamPriority = -20 // of the endless stream of small jobs, which is below all other jobs
+)
+
+// unusedGPUs shortens the resources in a simulation's story.
+var unusedGPUs = strings.NewReplacer(strings.Repeat(" 0", len(wire.GPUs{})-2)+"]", "]")
+
+// A simulation runs random jobs on random workers. Each job has one stage, which is named "s".
+type simulation struct {
+	*cluster
+	random  *rand.Rand
+	workers []wire.Node
+	jobs    int
+	work    map[string]int // remaining ticks, by task ID for independent tasks and otherwise by job ID
+	story   []string
+}
+
+// TestSimulation_KeepsProgressPrioritiesAndReasons checks the invariants in simulation_invariants_test.go.
+func TestSimulation_KeepsProgressPrioritiesAndReasons(t *testing.T) {
+	t.Parallel()
+	seed := seedtest.Seed(t)
+	for world := range tiertest.Pick[uint64](200, 3000) {
+		isSound := t.Run(fmt.Sprint(world), func(t *testing.T) {
+			s := &simulation{cluster: &cluster{schedulertest.Leveled(t, 1000)}, random: rand.New(rand.NewPCG(seed, world))}
+			s.work = map[string]int{}
+			s.run()
+		})
+		if !isSound {
+			return
+		}
+	}
+}
+
+func (s *simulation) run() {
+	for k := range 1 + s.random.IntN(5) {
+		s.workers = append(s.workers, s.drawWorker(fmt.Sprint("w", k)))
+		s.startWorker(s.workers[k])
+	}
+	for range faultyTicks {
+		s.disturb()
+		s.tick()
+	}
+	hasStream := s.random.IntN(2) == 0
+	for range calmTicks {
+		if s.findUnfinishedThatFits() == nil {
+			return
+		}
+		if hasStream {
+			s.continueStream()
+		}
+		s.tick()
+	}
+	s.fail("job %s fits, but has not ended", s.findUnfinishedThatFits().Job)
+}
+
+func (s *simulation) note(format string, args ...any) {
+	s.story = append(s.story, fmt.Sprintf(format, args...))
+}
+
+func (s *simulation) fail(format string, args ...any) {
+	s.T.Helper()
+	for _, line := range s.story[:min(len(s.story), 300)] {
+		s.T.Log(line)
+	}
+	s.T.Fatalf(format, args...)
+}
+
+func drawOne[T any](s *simulation, choices ...T) T { return choices[s.random.IntN(len(choices))] }
+
+func (s *simulation) drawWorker(id string) wire.Node {
+	n := wire.Node{ID: id, Stages: stagekind.Versions()}
+	n.Resources = wire.Resources{Cores: drawOne(s, 1, 1, 1, 2, 4), MemoryMB: drawOne[int64](s, 4000, 8000, 16000)}
+	for k := range drawOne(s, 0, 0, 1, 2) {
+		n.Resources.GPUs[k] = 100
+	}
+	return n
+}
+
+func (s *simulation) startWorker(n wire.Node) {
+	n.Session = fmt.Sprint(s.Index)
+	n.CleanStart = true
+	s.note("start %s with %d cores, %d MB and the GPUs %v", n.ID, n.Resources.Cores, n.Resources.MemoryMB, n.Resources.GPUs[:2])
+	s.Must(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+}
+
+// disturb submits a job, or drains, loses or restarts a worker.
+func (s *simulation) disturb() {
+	worker := drawOne(s, s.workers...)
+	switch event := s.random.IntN(10); {
+	case event < 5:
+		s.submitRandomJob()
+	case event < 8:
+		status := drawOne(s, wire.NodeDraining, wire.NodeDown)
+		s.note("%s is %s", worker.ID, status)
+		s.Apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: worker.ID, Status: status})
+	default:
+		s.startWorker(worker)
+	}
+}
+
+func (s *simulation) submitRandomJob() {
+	run := drawOne(s, jobfile.Elastic, jobfile.Elastic, jobfile.Elastic, jobfile.Batch, jobfile.Batch, jobfile.Gang, jobfile.Service)
+	stage := schedulertest.Stage("s", run, 1+s.random.IntN(3))
+	stage.Resources.MemoryMB = drawOne[int64](s, 0, 0, 2000, 6000)
+	priority := drawOne(s, -10, 0, 0, 0, 50)
+	switch run {
+	case jobfile.Service:
+		stage.Resources = wire.Resources{MemoryMB: drawOne[int64](s, 0, 1000, 3000)}
+		priority = 100
+	case jobfile.Elastic:
+		stage.Min = drawOne(s, 1, 2, 2, 3, 4)
+		stage.Tasks += stage.Min - 1
+	default:
+	}
+	if run != jobfile.Service {
+		stage.GPU = drawOne(s, 0, 0, 0, 0, 50, 100)
+	}
+	s.submitJob(priority, stage)
+}
+
+// continueStream keeps a small job of the lowest priority waiting.
+func (s *simulation) continueStream() {
+	isWaiting := func(j *wire.Job) bool { return j.Priority == streamPriority && j.Status == wire.Pending }
+	if !slices.ContainsFunc(s.Store.Read().OpenJobs(), isWaiting) {
+		stage := schedulertest.Stage("s", jobfile.Batch, 4)
+		stage.Resources.MemoryMB = 1000
+		s.submitJob(streamPriority, stage)
+	}
+}
+
+func (s *simulation) submitJob(priority int, stage wire.Stage) {
+	s.jobs++
+	id := fmt.Sprint("j", s.jobs)
+	s.note("submit %s: priority %d, %s, %d to %d tasks, %d MB, %d %% GPU",
+		id, priority, stage.Run, stage.Min, stage.Tasks, stage.Resources.MemoryMB, stage.GPU)
+	s.Submit(id, priority, stage)
+}
+
+// tick lets the scheduler decide, and the tasks work.
+func (s *simulation) tick() {
+	s.Now += 1000
+	s.schedule()
+	if s.random.IntN(4) == 0 { // the check is slow, and most stages wait for longer
+		s.checkReasons()
+	}
+	for _, j := range s.Store.Read().OpenJobs() {
+		s.advanceJob(s.stageOf(j.ID))
+	}
+}
+
+// schedule applies the scheduler's decisions until it has no more.
+func (s *simulation) schedule() {
+	for range 20 {
+		decisions, _ := placement.Decide(s.Store.Read(), s.Now)
+		if len(decisions) == 0 {
+			return
+		}
+		before := s.Store.Read()
+		for _, d := range decisions {
+			s.note("decide %s", unusedGPUs.Replace(fmt.Sprintf("%+v", d.Body)))
+			if out := s.Apply(d.Number, d.Body); out.Code != wire.OK {
+				s.fail("a decision was refused: %s", out.Error)
+			}
+		}
+		s.checkPriorities(before)
+	}
+	s.fail("the scheduler does not come to rest")
+}
+
+func (s *simulation) stageOf(job string) *wire.Stage {
+	stage, _ := s.Store.Read().Stage(nil, job, "s")
+	return stage
+}
+
+// advanceJob lets a stage's tasks work for a tick. A recalled task takes a random time to leave.
+func (s *simulation) advanceJob(stage *wire.Stage) {
+	var working []*wire.Task
+	for k := range s.Store.Read().RunningTasks(stage.Job, stage.Name) {
+		if k.Recalled == "" {
+			working = append(working, k)
+		} else if s.random.IntN(2) == 0 {
+			s.note("%s leaves", k.ID)
+			s.Must(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Error: k.Recalled, Cause: wire.CauseDrain})
+		}
+	}
+	switch {
+	case stage.Run == jobfile.Batch:
+		for _, k := range working {
+			s.workOn(k.ID, k)
+		}
+	case stage.Run == jobfile.Gang && len(working) > 0:
+		s.workOn(stage.Job, working...)
+	case stage.Run == jobfile.Elastic && len(working) >= stage.Min:
+		s.workOn(stage.Job, working[0])
+	}
+}
+
+// workOn does a tick of a piece of work, and finishes the tasks if it was the last.
+func (s *simulation) workOn(id string, tasks ...*wire.Task) {
+	if _, hasBegun := s.work[id]; !hasBegun {
+		s.work[id] = 2 + s.random.IntN(10)
+	}
+	s.work[id]--
+	if s.work[id] > 0 {
+		return
+	}
+	s.note("%s is done", id)
+	for _, k := range tasks {
+		s.Must(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token})
+	}
+}
