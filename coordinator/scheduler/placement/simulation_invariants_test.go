@@ -97,12 +97,16 @@ func findFirstWaiting(v *state.View) (first *wire.Stage) {
 	return first
 }
 
-// competesForGPUs reports whether a stage needs a GPU that an earlier stage in the queue may have reserved for further tasks.
-func competesForGPUs(v *state.View, waiting *wire.Stage) bool {
-	return waiting.GPU > 0 && slices.ContainsFunc(v.OpenJobs(), func(j *wire.Job) bool {
-		stage, _ := v.Stage(nil, j.ID, "s")
-		isGrowing := stage.Run == jobfile.Batch && len(slices.Collect(v.Pending(j.ID, "s"))) > 0
-		return j.ID != waiting.Job && j.Priority >= priorityOf(v, waiting.Job) && stage.GPU > 0 && isGrowing
+// competesWithGrowth reports whether another stage that is not below the waiting stage may have claimed room for further tasks:
+// a GPU, or the place of a recalled task. The waiting stage then cannot count on that room.
+func (s *simulation) competesWithGrowth(waiting *wire.Stage) bool {
+	v := s.Store.Read()
+	hasRecalled := slices.ContainsFunc(s.Running(), func(k *wire.Task) bool { return k.Recalled != "" })
+	return slices.ContainsFunc(v.OpenJobs(), func(j *wire.Job) bool {
+		stage := s.stageOf(j.ID)
+		hasPending := len(slices.Collect(v.Pending(j.ID, stage.Name))) > 0
+		isGrowing := hasPending && countLacking(v, stage) == 0 && j.Priority >= priorityOf(v, waiting.Job)
+		return isGrowing && (hasRecalled || (stage.GPU > 0 && waiting.GPU > 0))
 	})
 }
 
@@ -111,7 +115,7 @@ func competesForGPUs(v *state.View, waiting *wire.Stage) bool {
 func (s *simulation) checkPriorities(before *state.View) {
 	v := s.Store.Read()
 	waiting := findFirstWaiting(v)
-	if waiting == nil || competesForGPUs(v, waiting) {
+	if waiting == nil || s.competesWithGrowth(waiting) {
 		return
 	}
 	lacking := countLacking(v, waiting)
