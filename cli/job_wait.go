@@ -13,7 +13,7 @@ func (p *program) jobWaitCommand() *cli.Command {
 	timeout := &cli.DurationFlag{Name: "timeout", Usage: "exit with code 124 after this `DURATION`; 0 waits indefinitely"}
 	c := p.command("wait", "JOB", "wait for a job to end and show its progress", clientFlags(timeout), p.jobWait)
 	c.Description = `A job that deploys its model ends when the new version serves traffic, and fails if the rollout
-fails.
+fails. JOB may also be a queued run, whose ID "cohort schedule trigger -d" prints.
 
 Exit codes: 0 the job succeeded, 8 the job failed or was stopped, 124 timed out.`
 	return c
@@ -34,7 +34,10 @@ func (p *program) jobWait(c *cli.Context) error {
 		ctx, cancel = context.WithTimeoutCause(ctx, limit, errTimeout)
 		defer cancel()
 	}
-	err = p.followToEnd(ctx, api, id)
+	err = p.awaitQueuedRun(ctx, api, id)
+	if err == nil || isUnreachable(err) { // followToEnd waits for an outage to end
+		err = p.followToEnd(ctx, api, id)
+	}
 	if errors.Is(context.Cause(ctx), errTimeout) && errors.Is(err, context.DeadlineExceeded) {
 		return &exitError{code: exitWait, text: fmt.Sprintf("job %s has not ended after %s", id, limit.Round(time.Millisecond))}
 	}

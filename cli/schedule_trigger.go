@@ -2,13 +2,15 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/client"
+	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
@@ -55,12 +57,38 @@ func (p *program) awaitStart(ctx context.Context, api *client.Client, spec jobfi
 	return p.awaitRun(ctx, api, spec.Name, id)
 }
 
+// scheduledRunID matches the ID of a schedule's run; see periodic.RunOf. The group is the schedule's name.
+var scheduledRunID = regexp.MustCompile(`^(.+)-t?\d{8}T\d+Z$`)
+
+// awaitQueuedRun waits until a run has left its schedule's queue. It returns immediately for any other ID.
+func (p *program) awaitQueuedRun(ctx context.Context, api *client.Client, id string) error {
+	match := scheduledRunID.FindStringSubmatch(id)
+	if match == nil {
+		return nil
+	}
+	s, err := api.Schedule(ctx, match[1])
+	if isNotFound(err) { // a job outlives its schedule
+		return nil
+	}
+	if err != nil || !isQueued(&s.Schedule, id) {
+		return err
+	}
+	return p.awaitRun(ctx, api, s.Name, id)
+}
+
+// isQueued reports whether the run with the given job ID is in a schedule's queue.
+func isQueued(s *wire.Schedule, id string) bool {
+	stamp, isTriggered := strings.CutPrefix(strings.TrimPrefix(id, s.Name+"-"), "t")
+	return slices.ContainsFunc(s.Waiting, func(f wire.Firing) bool {
+		return cron.Stamp(f.At) == stamp && (f.By == wire.ByTrigger) == isTriggered
+	})
+}
+
 // awaitRun waits until a triggered run has started.
 func (p *program) awaitRun(ctx context.Context, api *client.Client, name, id string) error {
 	for told := false; ; {
 		_, _, err := api.Job(ctx, id, 0, 0)
-		reply, ok := errors.AsType[*wire.Error](err)
-		if err == nil || !ok || reply.Code != wire.CodeNotFound {
+		if !isNotFound(err) {
 			return err
 		}
 		s, err := api.Schedule(ctx, name)
@@ -71,7 +99,7 @@ func (p *program) awaitRun(ctx context.Context, api *client.Client, name, id str
 			p.inform("waiting: %s is still running", s.Run)
 			told = true
 		}
-		if len(s.Waiting) == 0 && !slices.ContainsFunc(s.Runs, func(f wire.Firing) bool { return f.Job == id }) {
+		if !isQueued(&s.Schedule, id) && !slices.ContainsFunc(s.Runs, func(f wire.Firing) bool { return f.Job == id }) {
 			return &exitError{code: exitConflict, text: fmt.Sprintf("job %s was not started; see cohort schedule show %s", id, name)}
 		}
 		if !sleep.For(ctx, followEvery) {
