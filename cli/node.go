@@ -43,6 +43,7 @@ func (p *program) nodeListCommand() *cli.Command {
 			return err
 		}
 		p.printSuspensions(nodes)
+		p.printKeptDrains(nodes)
 		return p.printGPUs(nodes)
 	})
 	c.Description = `CORES and MEMORY show how much of the worker's capacity is allocated to tasks. The memory of
@@ -67,6 +68,15 @@ func (p *program) printSuspensions(nodes []wire.NodeView) {
 	for _, n := range nodes {
 		if text := n.DescribeSuspensions(); text != "" {
 			p.printf("%s\n", oneLine(text))
+		}
+	}
+}
+
+// printKeptDrains prints a line for each worker that stays drained when it restarts.
+func (p *program) printKeptDrains(nodes []wire.NodeView) {
+	for _, n := range nodes {
+		if n.KeptDrain != "" {
+			p.printf("%s\n", describeKeptDrain(n.ID))
 		}
 	}
 }

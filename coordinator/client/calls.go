@@ -188,6 +188,12 @@ func (c *Client) Drain(ctx context.Context, id string) error {
 	return err
 }
 
+// KeepDrained is like Drain, but the drain lasts until Undrain, even if the node restarts.
+func (c *Client) KeepDrained(ctx context.Context, id string) error {
+	_, err := c.do(ctx, http.MethodPost, "/v1/nodes/"+escapePath(id)+"/keep-drained", nil, nil)
+	return err
+}
+
 // Undrain lets a node take tasks again.
 func (c *Client) Undrain(ctx context.Context, id string) error {
 	_, err := c.do(ctx, http.MethodPost, "/v1/nodes/"+escapePath(id)+"/undrain", nil, nil)

@@ -80,6 +80,8 @@ type SetNodeStatus struct {
 	Status     NodeStatus `json:"status"`
 	Reason     string     `json:"reason"`
 	CheckIndex uint64     `json:"check_index,omitempty"`
+	// Keep makes a drain outlast restarts; see Node.KeptDrain. It requires feature level 28.
+	Keep bool `json:"keep,omitempty"`
 }
 
 // SubmitJob stores a job with its expanded graph. The leader expands the graph and Apply only stores it, so that a

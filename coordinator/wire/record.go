@@ -291,6 +291,9 @@ type Node struct {
 	// UnreachablePeers lists the workers to which this worker could not connect for a round, and still cannot. It is empty below
 	// feature level 27.
 	UnreachablePeers []UnreachablePeer `json:"unreachable_peers,omitempty"`
+	// KeptDrain is the reason for a drain that lasts until the worker is undrained, even if the worker restarts. It is ignored in a
+	// registration, and is empty below feature level 28.
+	KeptDrain string `json:"kept_drain,omitempty"`
 	Meta
 }
 

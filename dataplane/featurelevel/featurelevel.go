@@ -414,6 +414,12 @@ const (
 
 // Level 28.
 const (
+	// ExtendedStudies makes a job that extends a study reuse the study's dataset.
+	ExtendedStudies = 28
+	// KeptDrains lets a drain outlast the worker's restarts. Undraining a worker that is down leaves it down.
+	KeptDrains = 28
+	// ReplicaWaits omits free cores from the reason of a waiting stage that requests no cores.
+	ReplicaWaits = 28
 	// WorkerHistories records which workers took part in a training run, with their steps and how they left.
 	WorkerHistories = 28
 )

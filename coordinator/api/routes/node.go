@@ -5,8 +5,10 @@ import (
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (a *api) nodeRoutes() []route.Route {
@@ -17,9 +19,12 @@ func (a *api) nodeRoutes() []route.Route {
 		route.OnLeader("POST /v1/nodes/{node}/renew", route.Worker, route.JSON(a.renewLease), "Renew a worker's lease").With(route.Own),
 		route.OnLeader("GET /v1/nodes/{node}/tasks", route.Worker, watchHandler(a, a.listAssignments),
 			"List the tasks assigned to a worker", route.Param("session", "", "Session id of the worker's registration.")).With(route.Own),
-		route.OnLeader("POST /v1/nodes/{node}/drain", route.Operators|route.Worker, a.setNodeStatus(wire.NodeDraining),
+		route.OnLeader("POST /v1/nodes/{node}/drain", route.Operators|route.Worker, route.NoBody(a.drainNode),
 			"Drain a worker, so that it gets no new tasks").With(route.Own),
-		route.OnLeader("POST /v1/nodes/{node}/undrain", route.Operators, a.setNodeStatus(wire.NodeReady), "Return a drained worker to service"),
+		// This is a separate route, because earlier releases would ignore a parameter of the route above.
+		route.OnLeader("POST /v1/nodes/{node}/keep-drained", route.Operators, route.NoBody(a.keepNodeDrained),
+			"Drain a worker until it is undrained, even if it restarts"),
+		route.OnLeader("POST /v1/nodes/{node}/undrain", route.Operators, route.NoBody(a.undrainNode), "Return a drained worker to service"),
 	}
 }
 
@@ -84,20 +89,33 @@ func (a *api) renewLease(r *http.Request, q wire.RenewRequest) (wire.RenewReply,
 	return reply, nil
 }
 
-// setNodeStatus returns a handler that drains a node or returns it to service.
-func (a *api) setNodeStatus(to wire.NodeStatus) route.Handler {
-	return route.NoBody(func(r *http.Request) (wire.SubmitReply, error) {
-		reason := ""
-		if to == wire.NodeDraining {
-			reason = "drained by " + access.Of(r.Context()).Name
-		}
-		id := r.PathValue("node")
-		out, err := a.propose(r, wire.CmdNodeStatus, wire.SetNodeStatus{Node: id, Status: to, Reason: reason})
-		if err != nil {
-			return wire.SubmitReply{}, err
-		}
-		return wire.SubmitReply{ID: id, Index: out.Index}, nil
-	})
+func (a *api) drainNode(r *http.Request) (wire.SubmitReply, error) {
+	return a.setNodeStatus(r, wire.SetNodeStatus{Status: wire.NodeDraining})
+}
+
+func (a *api) keepNodeDrained(r *http.Request) (wire.SubmitReply, error) {
+	if a.State.Read().Level() < featurelevel.KeptDrains {
+		return wire.SubmitReply{}, service.Conflict("the worker was not drained, because a drain cannot outlast a restart until " +
+			`the cluster upgrade is finished: run "cohort operator upgrade finish", or omit --keep`)
+	}
+	return a.setNodeStatus(r, wire.SetNodeStatus{Status: wire.NodeDraining, Keep: true})
+}
+
+func (a *api) undrainNode(r *http.Request) (wire.SubmitReply, error) {
+	return a.setNodeStatus(r, wire.SetNodeStatus{Status: wire.NodeReady})
+}
+
+// setNodeStatus completes a command with the request's node and user, and proposes it.
+func (a *api) setNodeStatus(r *http.Request, c wire.SetNodeStatus) (wire.SubmitReply, error) {
+	c.Node = r.PathValue("node")
+	if c.Status == wire.NodeDraining {
+		c.Reason = "drained by " + access.Of(r.Context()).Name
+	}
+	out, err := a.propose(r, wire.CmdNodeStatus, c)
+	if err != nil {
+		return wire.SubmitReply{}, err
+	}
+	return wire.SubmitReply{ID: c.Node, Index: out.Index}, nil
 }
 
 func (a *api) listAssignments(r *http.Request, v *state.View, on *state.Watch) (wire.TasksReply, error) {

@@ -8,7 +8,8 @@ import (
 )
 
 // registerNode marks a node as ready under its session. A new session means that the worker has restarted, so the old
-// session's tasks return to pending. A draining node that registers again under the same session keeps draining.
+// session's tasks return to pending. A draining node that registers again under the same session keeps draining,
+// and so does a node with a kept drain.
 func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	n := c.Node
 	if n.ID == "" || n.Session == "" {
@@ -24,6 +25,7 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 
 	n.Status = wire.NodeReady
 	n.Reason = ""
+	n.KeptDrain = ""
 	n.CreateIndex = t.index
 	n.ModifyIndex = t.index
 	n.UnreachablePeers = t.datePeers(n.UnreachablePeers, old)
@@ -34,6 +36,11 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	if wasDraining && t.level() >= featurelevel.StageVersions {
 		n.Status = old.Status
 		n.Reason = old.Reason
+	}
+	if old != nil && old.KeptDrain != "" {
+		n.Status = wire.NodeDraining
+		n.Reason = old.KeptDrain
+		n.KeptDrain = old.KeptDrain
 	}
 
 	// Clear the fields that coordinators of the previous release would not store.
@@ -73,14 +80,29 @@ func (t *tx) setNodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 		t.noteInterrupted(n)
 	}
 	current := t.node(n.ID) // noteInterrupted may have replaced the record
-	t.setNode(*current, func(n *wire.Node) {
-		n.Status = c.Status
-		n.Reason = c.Reason
-	})
+	t.setNode(*current, func(n *wire.Node) { changeNodeStatus(n, c, t.level()) })
 	if c.Status == wire.NodeDown {
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
 	return n.ID, nil
+}
+
+// changeNodeStatus applies a command to a node's record. Only an undrain ends a kept drain. A plain drain must not, because
+// a worker drains itself whenever it shuts down gracefully.
+func changeNodeStatus(n *wire.Node, c wire.SetNodeStatus, level int) {
+	if level >= featurelevel.KeptDrains {
+		if c.Keep {
+			n.KeptDrain = c.Reason
+		}
+		if c.Status == wire.NodeReady {
+			n.KeptDrain = ""
+			if n.Status == wire.NodeDown { // the worker becomes ready when it registers
+				return
+			}
+		}
+	}
+	n.Status = c.Status
+	n.Reason = c.Reason
 }
 
 // releaseNode sends all tasks that run on a node back to pending.

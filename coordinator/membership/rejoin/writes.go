@@ -57,7 +57,7 @@ func writesOf(v *state.View) (all []Write) {
 		all = append(all, Write{Kind: "silence", Name: s.ID})
 	}
 	for _, n := range v.Nodes(nil) {
-		if n.Status == wire.NodeDraining {
+		if n.Status == wire.NodeDraining || n.KeptDrain != "" {
 			all = append(all, Write{Kind: "drain", Name: n.ID})
 		}
 	}

@@ -241,6 +241,18 @@ func TestIncidents_DistinguishDataGatesFromDrift(t *testing.T) {
 	w.expect("data-gate map[job:a run:a] 1", "data-gate map[job:b run:b] 1", "drift map[job:b run:b] 1", "drift map[job:c run:c] 1")
 }
 
+func TestWorkerLost_IgnoresAKeptDrain(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("w1")
+	w.node("w2")
+	w.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "w2", Status: wire.NodeDraining, Reason: "drained by ann", Keep: true})
+	w.down("w2", "has not registered since the snapshot was restored")
+	w.look()
+	w.after(10 * time.Minute)
+	w.expect()
+}
+
 func TestRule_FiresOnlyAfterConditionPersists(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -222,7 +222,7 @@ func findLostWorkers(in Input, add func(string, problem)) {
 		if n.Usable() {
 			ready++
 		}
-		if n.Status != wire.NodeDown || strings.HasPrefix(n.Reason, wire.ReasonLeft) {
+		if n.Status != wire.NodeDown || n.KeptDrain != "" || strings.HasPrefix(n.Reason, wire.ReasonLeft) {
 			continue
 		}
 		add(jobfile.WhenWorkerLost, problem{
