@@ -58,6 +58,7 @@ func TestWaitReason_ReportsThatNoWorkerSupportsStageVersion(t *testing.T) {
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	next := batch("s")
 	next.Kind, next.Version = stagekind.Extract, 2
+	next.Resources.Cores = 1
 	l.submit("j", next)
 	view := func() wire.JobView {
 		v := l.s.Read()

@@ -96,7 +96,7 @@ func (t *tx) resetStage(s *wire.Stage, checkpoint *wire.Checkpoint) {
 	s.Interruptions = nil
 	s.ModifyIndex = t.index
 	if s.Waits == 0 {
-		s.Reason = "waits for " + describeWorker(s)
+		s.Reason = t.waitReason(s)
 	}
 	t.setWaits(s.Job, s.Name, s.Waits)
 	t.put(tableStages, s)
@@ -135,7 +135,7 @@ func (t *tx) makeReady(job, name string) {
 	if s.Version > 0 && !readsSource(&s) {
 		s.Key = resultKey(&s, keyed)
 	}
-	t.setStage(s, func(s *wire.Stage) { s.Reason = "waits for " + describeWorker(s) })
+	t.setStage(s, func(s *wire.Stage) { s.Reason = t.waitReason(s) })
 	if cached := t.cachedResult(&s); cached != nil {
 		t.reuseResult(job, name, cached)
 		return
@@ -243,7 +243,7 @@ func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 		updated.Reason = unfinished.Reason
 	case s.Waits == 0:
 		updated.Status = wire.Pending
-		updated.Reason = "waits for " + describeWorker(s)
+		updated.Reason = t.waitReason(s)
 	default:
 		updated.Status = wire.Pending
 		updated.Reason = ""

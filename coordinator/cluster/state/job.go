@@ -3,10 +3,12 @@ package state
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // submitJob stores a new job with its stages and tasks, and applies the deploy settings that were submitted with it.
@@ -137,17 +139,35 @@ func (t *tx) stopTasks(s *wire.Stage, reason string) {
 	}
 }
 
+// waitReason returns the reason that Apply stores for a stage that is ready but has no worker.
+func (t *tx) waitReason(s *wire.Stage) string {
+	described := *s
+	if t.level() < featurelevel.ReplicaWaits {
+		described.Resources.Cores = 1 // earlier releases mention free cores for every stage
+	}
+	return "waits for " + describeWorker(&described)
+}
+
 // describeWorker returns a human-readable description of the worker that a stage needs.
 func describeWorker(s *wire.Stage) string {
-	text := "a worker with free cores"
-	if stagekind.Of(s.Kind).NeedsPermission {
-		text = "a worker that allows exec stages, with free cores"
+	var needs []string
+	if s.Resources.Cores > 0 {
+		needs = append(needs, "free cores")
 	}
 	if s.GPU > 0 && !s.OrCPU {
-		text += fmt.Sprintf(" and %d %% of a GPU", s.GPU)
+		needs = append(needs, fmt.Sprintf("%d %% of a GPU", s.GPU))
 	}
 	if s.Resources.MemoryMB > 0 {
-		text += fmt.Sprintf(" and %d MB of free memory", s.Resources.MemoryMB)
+		needs = append(needs, fmt.Sprintf("%d MB of free memory", s.Resources.MemoryMB))
 	}
-	return text
+	worker := "a worker"
+	with := " with "
+	if stagekind.Of(s.Kind).NeedsPermission {
+		worker = "a worker that allows exec stages"
+		with = ", with "
+	}
+	if len(needs) == 0 {
+		return worker
+	}
+	return worker + with + strings.Join(needs, " and ")
 }
