@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -17,7 +18,8 @@ func detachFlag() cli.Flag {
 func (p *program) tuneExtendCommand() *cli.Command {
 	flags := clientFlags(&cli.UintFlag{Name: "trials", Usage: "extend the study to `N` trials in total; N must exceed the current number of trials"}, detachFlag())
 	c := p.command("extend", "JOB", "add trials to a study by running its job again", flags, p.tuneExtend)
-	c.Description = "Submits a new job from the same job file. Existing trials are not run again; their results are reused."
+	c.Description = `Submits a new job with the study's job file and dataset. Existing trials are not run again; their
+results are reused. The command fails if the dataset is gone, or if an erasure has rebuilt it.`
 	return c
 }
 
@@ -39,11 +41,7 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	spec, err := jobfile.ParseSpec("job file of "+old, []byte(j.Spec), fmt.Sprintf("tune.trials=%d", n))
-	if err != nil {
-		return err
-	}
-	text, err := spec.Text()
+	text, err := withTrials(&j.Job, n)
 	if err != nil {
 		return err
 	}
@@ -51,12 +49,26 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if extension, _, err := api.Job(c.Context, r.ID, 0, 0); err == nil && extension.Extends == "" {
+		p.inform("warning: the cluster upgrade is not finished, so the job reads its data again, and repeats all trials if the data has changed")
+	}
 	p.suggestCommands(c, r.ID)
 	if c.Bool("detach") {
 		return p.printID(r)
 	}
 	err = p.followToEnd(c.Context, api, r.ID)
 	return p.reportReused(c, api, r.ID, err)
+}
+
+// withTrials returns the file of a stored job with another number of trials. The file may name uploads that an erasure has deleted.
+func withTrials(j *wire.Job, trials int) (string, error) {
+	stored := strings.ReplaceAll(j.Spec, jobfile.ErasedReference, jobfile.ErasedUpload)
+	spec, err := jobfile.ParseSpec("job file of "+j.ID, []byte(stored), fmt.Sprintf("tune.trials=%d", trials))
+	if err != nil {
+		return "", err
+	}
+	text, err := spec.Text()
+	return strings.ReplaceAll(text, jobfile.ErasedUpload, jobfile.ErasedReference), err
 }
 
 // reportReused prints how many trials of an extended study were reused. It returns err unchanged.

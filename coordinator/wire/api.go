@@ -30,7 +30,7 @@ type SubmitRequest struct {
 	// DeployAtPromotion applies the deploy section only if the job deploys its version. It overrides KeepDeployment.
 	DeployAtPromotion bool `json:"deploy_at_promotion,omitempty"`
 	// Extends is the ID of a job whose study the new job extends. The new study proposes its trials by the same rules, even
-	// if an earlier release started that study.
+	// if an earlier release started that study. From feature level 28, the new job uses the study's dataset.
 	Extends string `json:"extends,omitempty"`
 	// Overrides lists, separated by commas, the job file keys that were changed for this run only. Any key except fresh and
 	// source.accept_gap makes the job an experiment. Without this list, a job is an experiment if it keeps the

@@ -38,6 +38,8 @@ type Job struct {
 	// RegularData is true for an experiment that overrides no key under source, data or mask, and so continues and replaces its
 	// pipeline's stored answers. It requires feature level 27.
 	RegularData bool `json:"regular_data,omitempty"`
+	// Extends is the ID of the job whose study and dataset this job continues. It is empty below feature level 28.
+	Extends string `json:"extends,omitempty"`
 	// Reading orders the datasets of a pipeline's runs. It is absent below feature level 25.
 	Reading Reading `json:"reading,omitzero"`
 	// Submitted and Ended are Unix milliseconds on the leader's clock. Ended is 0 until the job ends.

@@ -157,21 +157,24 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
-	run.Extends = q.Extends
+	run, err = expand.Extend(run, q.Extends, q.Spec)
+	if err != nil {
+		return wire.SubmitReply{}, err
+	}
 	s, err := a.expandJobFile(r.Context(), q.Spec, run)
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
 	spec := s.Spec
 	role := run.State.RoleOf(&q, &spec)
-	return a.proposeForID(r, wire.CmdSubmitJob, wire.SubmitJob{
-		Job: wire.Job{
-			ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
-			Spec: s.Text, SpecHash: s.Hash(), Role: role, RegularData: run.State.HasRegularData(&q, role),
-		},
-		Stages: s.Stages,
-		Deploy: a.deploySettings(r.Context(), spec, q),
-	})
+	job := wire.Job{
+		ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
+		Spec: s.Text, SpecHash: s.Hash(), Role: role, RegularData: run.State.HasRegularData(&q, role),
+	}
+	if run.UsesStudyData() {
+		job.Extends = q.Extends
+	}
+	return a.proposeForID(r, wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: s.Stages, Deploy: a.deploySettings(r.Context(), spec, q)})
 }
 
 // newJobID returns an unused ID that consists of the job's name and six random hex digits. It must check for

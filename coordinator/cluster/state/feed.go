@@ -40,6 +40,7 @@ func (t *tx) feedAfterStage(s *wire.Stage) {
 	}
 	j := t.job(s.Job)
 	switch {
+	case j.Extends != "": // the job has read nothing
 	case s.Kind == stagekind.Extract:
 		t.setJob(*j, func(j *wire.Job) {
 			j.Reading.ExtractIndex = t.index

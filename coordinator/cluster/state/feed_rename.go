@@ -21,7 +21,7 @@ type lastReading struct {
 func (v *View) findLastReading(pipeline string) (found lastReading) {
 	for _, j := range v.JobsNamed(nil, pipeline, 0) {
 		extract, ok := v.Stage(nil, j.ID, extractStage)
-		if !ok || v.IsBackfillRun(j) {
+		if !ok || v.IsBackfillRun(j) || j.Extends != "" {
 			continue
 		}
 		stored := v.latestResult(extract.Line)

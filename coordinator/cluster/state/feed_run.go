@@ -16,11 +16,11 @@ type feedingRun struct {
 	validation wire.Status
 }
 
-// feedingRunOf returns nil for a backfill, a retraining, and any job that registers no model with a feed.
+// feedingRunOf returns nil for a backfill, a retraining, an extended study, and any job that registers no model with a feed.
 func (v *View) feedingRunOf(j *wire.Job) *feedingRun {
 	validate, validates := v.Stage(nil, j.ID, validateStage)
 	register, registers := v.Stage(nil, j.ID, registerStage)
-	if !validates || !registers || register.Kind != stagekind.Register || v.IsBackfillRun(j) {
+	if !validates || !registers || register.Kind != stagekind.Register || v.IsBackfillRun(j) || j.Extends != "" {
 		return nil
 	}
 	facts := v.factsOf(j)

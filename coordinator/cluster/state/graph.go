@@ -41,6 +41,9 @@ func (t *tx) putStages(job string, stages []wire.Stage) *wire.Error {
 			ready = append(ready, s.Name)
 		}
 	}
+	if err := t.adoptStudyData(job, stages); err != nil {
+		return err
+	}
 	for _, name := range ready {
 		t.makeReady(job, name)
 	}

@@ -35,6 +35,9 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 	if len(rerun) == 0 {
 		return "", refuseWith(wire.CodeConflict, "job %s is done: say from which stage to run it again", j.ID)
 	}
+	if err := checkKeepsStudyData(j, rerun); err != nil {
+		return "", err
+	}
 	if t.wouldChangeVersion(j.ID, rerun) {
 		if err := t.copyJob(*j, c.As, rerun); err != nil {
 			return "", err

@@ -23,7 +23,8 @@ func (v *View) RoleOf(q *wire.SubmitRequest, spec *jobfile.Spec) wire.RunRole {
 		variesSchedule := isScheduled && spec.Schedule.Cron != "" && stored.Spec != q.Spec
 		isExperiment = q.KeepDeployment || q.Extends != "" || variesSchedule
 	}
-	if isExperiment {
+	usesStudyData := q.Extends != "" && v.Level() >= featurelevel.ExtendedStudies
+	if isExperiment || usesStudyData {
 		return wire.Experiment
 	}
 	return wire.RegularRun

@@ -26,6 +26,8 @@ type Run struct {
 	State *state.View
 	// Extends is the ID of the job in State whose study the job extends, or empty. The study keeps that job's rules.
 	Extends string
+	// usesStudyData is true if the job takes its dataset from that study; see Extend.
+	usesStudyData bool
 }
 
 // Stages returns the stages of a job in topological order. It rejects a job that is too large. Only the leader calls

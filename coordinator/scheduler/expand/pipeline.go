@@ -54,13 +54,17 @@ func (b *builder) addTraining(spec jobfile.Spec, run Run, split wire.Split, inpu
 
 // setCaching sets the fields that determine whether a pipeline's stage uses and provides cached results.
 func setCaching(s *wire.Stage, spec jobfile.Spec, run Run) {
-	s.Fresh = spec.Fresh
+	s.Fresh = spec.Fresh && !run.usesStudyData
 	// Exec stages are excluded, because execStage decides whether their results are cached.
 	if s.Kind != stagekind.Exec && stagekind.Of(s.Kind).Reusable {
 		s.Version = run.version(s.Kind)
 	}
 	// Without a Line, a backfill never becomes the base of other runs.
 	if run.Backfill {
+		s.Line = ""
+	}
+	// Nor does an extended study. Its validation never runs, and keeps the Line that distinguishes it from a backfill's.
+	if run.usesStudyData && s.Kind != stagekind.Validate {
 		s.Line = ""
 	}
 }

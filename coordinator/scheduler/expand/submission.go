@@ -44,7 +44,10 @@ func expandText(text string, run Run) (Submission, error) {
 		return Submission{}, err
 	}
 
-	completed := withExclusions(spec.WithRulesOf(run.Level), run.State)
+	completed := spec.WithRulesOf(run.Level)
+	if !run.usesStudyData { // the job file must describe the study's dataset, which has no later exclusions
+		completed = withExclusions(completed, run.State)
+	}
 	completed.Mask, err = chooseMask(spec, run.State)
 	if err != nil {
 		return Submission{}, err
