@@ -38,6 +38,8 @@ type Job struct {
 	// RegularData is true for an experiment that overrides no key under source, data or mask, and so continues and replaces its
 	// pipeline's stored answers. It requires feature level 27.
 	RegularData bool `json:"regular_data,omitempty"`
+	// Extends is the ID of the job whose study and dataset this job continues. It is empty below feature level 28.
+	Extends string `json:"extends,omitempty"`
 	// Reading orders the datasets of a pipeline's runs. It is absent below feature level 25.
 	Reading Reading `json:"reading,omitzero"`
 	// Submitted and Ended are Unix milliseconds on the leader's clock. Ended is 0 until the job ends.
@@ -291,6 +293,9 @@ type Node struct {
 	// UnreachablePeers lists the workers to which this worker could not connect for a round, and still cannot. It is empty below
 	// feature level 27.
 	UnreachablePeers []UnreachablePeer `json:"unreachable_peers,omitempty"`
+	// KeptDrain is the reason for a drain that lasts until the worker is undrained, even if the worker restarts. It is ignored in a
+	// registration, and is empty below feature level 28.
+	KeptDrain string `json:"kept_drain,omitempty"`
 	Meta
 }
 
