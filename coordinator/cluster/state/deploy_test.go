@@ -327,7 +327,7 @@ func TestDeploymentView_ListsVersionsAndReplicas(t *testing.T) {
 	d := l.deployment()
 	view := state.DeploymentView(l.s.Read(), nil, &d)
 	want := []wire.DeployedVersion{
-		{Version: 2, Job: "serve2", Wanted: 2, Addrs: []string{}, Reason: "waits for a worker with free cores"},
+		{Version: 2, Job: "serve2", Wanted: 2, Addrs: []string{}, Reason: "waits for a worker"},
 		{Version: 1, Percent: 100, Job: "serve1", Ready: 1, Wanted: 2, Addrs: []string{"a:1"}},
 	}
 	want[0].Replicas = []wire.DeployedReplica{{Task: "serve2/serve/0"}, {Task: "serve2/serve/1"}}

@@ -140,9 +140,11 @@ func (t *tx) stopTasks(s *wire.Stage, reason string) {
 }
 
 // waitReason returns the reason that Apply stores for a stage that is ready but has no worker.
-func (t *tx) waitReason(s *wire.Stage) string {
+func (t *tx) waitReason(s *wire.Stage) string { return defaultWaitReason(s, t.level()) }
+
+func defaultWaitReason(s *wire.Stage, level int) string {
 	described := *s
-	if t.level() < featurelevel.ReplicaWaits {
+	if level < featurelevel.ReplicaWaits {
 		described.Resources.Cores = 1 // earlier releases mention free cores for every stage
 	}
 	return "waits for " + describeWorker(&described)

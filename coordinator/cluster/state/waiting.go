@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Waiting lists, in order, a job's stages that are ready but have no worker, or too few. Each stage's Reason explains why.
@@ -78,11 +79,11 @@ func (v *View) withPendingReason(w *Watch, s *wire.Stage) *wire.Stage {
 
 	// Add the memory estimate to the default reason, but keep a more specific reason.
 	explained.Resources.MemoryMB = v.MemoryFor(s)
-	hasEstimate := explained.Resources != s.Resources
-	if !hasEstimate || s.Reason != "waits for "+describeWorker(s) {
+	explained.Reason = "waits for " + describeWorker(&explained)
+	isDefault := s.Reason == "waits for "+describeWorker(s) || s.Reason == defaultWaitReason(s, featurelevel.ReplicaWaits-1)
+	if !isDefault || explained.Reason == s.Reason {
 		return s
 	}
-	explained.Reason = "waits for " + describeWorker(&explained)
 	return &explained
 }
 
