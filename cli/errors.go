@@ -96,7 +96,7 @@ func codeOf(c wire.Code) int {
 		return exitGate
 	case wire.CodeNotFound:
 		return exitNotFound
-	case wire.CodeConflict, wire.CodeRolledBack, wire.CodePostponed:
+	case wire.CodeConflict, wire.CodeRolledBack, wire.CodePostponed, wire.CodeOlderRun:
 		return exitConflict
 	case wire.CodeDenied, wire.CodeUnauthenticated:
 		return exitDenied

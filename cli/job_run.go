@@ -48,6 +48,9 @@ func (p *program) jobRun(c *cli.Context) error {
 		return err
 	}
 	id, err := p.submitOrSchedule(c, api, f, spec)
+	if err == nil || classOf(err) == exitConflict { // an active run makes a schedule refuse the new run
+		p.warnOfActiveRuns(c, api, spec, id)
+	}
 	if err != nil {
 		return err
 	}
@@ -59,6 +62,29 @@ func (p *program) jobRun(c *cli.Context) error {
 		err = p.followToEnd(c.Context, api, id)
 	}
 	return p.noteInterruption(c, id, err)
+}
+
+// maxActiveRuns limits the warnings of warnOfActiveRuns for each status, because a backfill can have many active runs.
+const maxActiveRuns = 3
+
+// warnOfActiveRuns names a pipeline's active runs other than the job id, because the new run may be meant to correct them.
+func (p *program) warnOfActiveRuns(c *cli.Context, api *client.Client, spec jobfile.Spec, id string) {
+	if spec.Kind != "pipeline" {
+		return
+	}
+	named := map[string]bool{id: true}
+	for _, status := range []wire.Status{wire.Pending, wire.Running} {
+		jobs, err := api.ListJobs(c.Context, client.JobQuery{Name: spec.Name, Status: status, Limit: maxActiveRuns})
+		if err != nil {
+			return // the warning must not fail the submission
+		}
+		for _, j := range jobs {
+			if !named[j.ID] {
+				p.inform(`warning: the earlier run %s is still active; to stop it, run "cohort job stop%s %[1]s"`, j.ID, p.addrFlag(c))
+			}
+			named[j.ID] = true
+		}
+	}
 }
 
 // noteInterruption tells the user that a job continues, if Ctrl-C has ended the command that followed it. It returns err.

@@ -13,7 +13,7 @@ func (p *program) jobStopCommand() *cli.Command {
 		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason"},
 		&cli.UintFlag{Name: "check-index", Usage: "fail unless the job's modify_index is still `N`"},
 	)
-	return p.command("stop", "JOB", "stop a job", flags, func(c *cli.Context) error {
+	command := p.command("stop", "JOB", "stop a job", flags, func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -33,6 +33,12 @@ func (p *program) jobStopCommand() *cli.Command {
 		if !p.quiet {
 			p.printf("%s stopped\n", cmp.Or(r.ID, id))
 		}
+		if r.Note != "" {
+			p.inform("%s", r.Note)
+		}
 		return nil
 	})
+	command.Description = `A name selects the newest active job with that name. If the job has begun a rollout and no
+traffic has moved, the rollout is cancelled. Otherwise the rollout continues.`
+	return command
 }

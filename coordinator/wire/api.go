@@ -42,6 +42,7 @@ type SubmitRequest struct {
 type SubmitReply struct {
 	ID    string `json:"id"`
 	Index uint64 `json:"index"`
+	Note  string `json:"note,omitempty"` // after the stop of a job: what became of its rollout
 }
 
 // PlanReply describes what submitting a job would do.

@@ -288,6 +288,8 @@ const (
 	// CodePostponed means that a pipeline must leave its version to a later run, because a rollout is in progress or production
 	// has changed since the evaluation: 409, exit 5. It requires feature level 26.
 	CodePostponed Code = "postponed"
+	// CodeOlderRun means that a run may not release its version, because a later run of its pipeline has released a version.
+	CodeOlderRun Code = "older_run"
 )
 
 // Error is the body of an error response, and a failed Outcome as a Go error.

@@ -57,6 +57,8 @@ type Deployment struct {
 	// DecidedIndex is the Raft index at which a user last chose the settings, or stopped the deployment. It is 0 below feature
 	// level 24.
 	DecidedIndex uint64 `json:"decided_index,omitempty"`
+	// Run is the run that began the latest rollout. It is absent if a user asked for that rollout, and below feature level 28.
+	Run RunRef `json:"run,omitzero"`
 	Meta
 }
 

@@ -71,6 +71,9 @@ type ModelVersion struct {
 	// IDColumns names the columns from which the training data took its student, item and skill IDs. It is empty for the
 	// starter, for a version that was trained only on attempts, and below feature level 25.
 	IDColumns string `json:"id_columns,omitempty"`
+	// Runs has each pipeline's latest regular run that the version stands for. Earlier runs of these pipelines may not replace
+	// the version. It requires feature level 28.
+	Runs []RunRef `json:"runs,omitempty"`
 	CourseSettings
 	Meta
 }
@@ -332,7 +335,7 @@ type RegisterSettings struct {
 // serving, and fails if the version cannot serve.
 //
 // Inputs: "manifest" and "evaluation" (the report).
-// Result: {"promoted":bool,"version":…,"why":…}, with "postponed":true after CodePostponed.
+// Result: {"promoted":bool,"version":…,"why":…}, with "postponed":true after CodePostponed, and "older_run":true after CodeOlderRun.
 type PromoteSettings struct {
 	Name   string              `json:"name"`
 	Gates  jobfile.GatesSpec   `json:"gates"` // if the improvement gate is the only gate that fails, the stage succeeds without promoting the version
@@ -377,6 +380,8 @@ type Promote struct {
 	// Unattended marks a request from a pipeline rather than a user. A version that was rolled back is then rejected with
 	// CodeRolledBack.
 	Unattended bool `json:"unattended,omitempty"`
+	// FromJob is the job whose stage sends the request. The request fails with CodeOlderRun if a later run has released a version.
+	FromJob string `json:"from_job,omitempty"`
 }
 
 // SetModel sets or removes an alias or a note.

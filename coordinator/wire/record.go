@@ -40,10 +40,20 @@ type Job struct {
 	RegularData bool `json:"regular_data,omitempty"`
 	// Reading orders the datasets of a pipeline's runs. It is absent below feature level 25.
 	Reading Reading `json:"reading,omitzero"`
+	// RunIndex is the position among its pipeline's runs that a job has taken over from an earlier job, as an extended search
+	// does; see RunRef.Index. It requires feature level 28.
+	RunIndex uint64 `json:"run_index,omitempty"`
 	// Submitted and Ended are Unix milliseconds on the leader's clock. Ended is 0 until the job ends.
 	Submitted int64 `json:"submitted_ms"`
 	Ended     int64 `json:"ended_ms"`
 	Meta
+}
+
+// RunRef identifies a pipeline's run. It remains valid after the job has been deleted.
+type RunRef struct {
+	Pipeline string `json:"pipeline"`
+	Job      string `json:"job"`
+	Index    uint64 `json:"index"` // Raft index of the submission, which orders the runs; a retry keeps it
 }
 
 // RunRole says why a job was submitted.

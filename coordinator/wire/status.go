@@ -15,7 +15,7 @@ func (c Code) Status() int {
 		return http.StatusNotFound
 	case CodeMethod:
 		return http.StatusMethodNotAllowed
-	case CodeConflict, CodeRolledBack, CodePostponed:
+	case CodeConflict, CodeRolledBack, CodePostponed, CodeOlderRun:
 		return http.StatusConflict
 	case CodeDenied:
 		return http.StatusForbidden

@@ -416,4 +416,10 @@ const (
 const (
 	// WorkerHistories records which workers took part in a training run, with their steps and how they left.
 	WorkerHistories = 28
+	// OrderedReleases keeps a run from replacing the version of a later run of its pipeline.
+	OrderedReleases = 28
+	// CancelledRollouts makes the stop of a job cancel its rollout, if no traffic has moved.
+	CancelledRollouts = 28
+	// PostponedAdvice makes a postponed job without a schedule name the command that completes it.
+	PostponedAdvice = 28
 )

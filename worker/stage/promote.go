@@ -20,10 +20,12 @@ type promoteResult struct {
 	Version   int    `json:"version"`
 	Why       string `json:"why"`
 	Postponed bool   `json:"postponed,omitempty"` // see wire.CodePostponed and wire.PromoteSettings.Replaces
+	OlderRun  bool   `json:"older_run,omitempty"` // see wire.CodeOlderRun
 }
 
 // runPromote asks the coordinator to promote a version to production. The stage succeeds without a promotion if the
-// candidate is merely no better than the other models, was rolled back earlier, is postponed, or cannot be served by replicas.
+// candidate is merely no better than the other models, was rolled back earlier, is postponed, or cannot be served by replicas,
+// and if a later run has released its version.
 func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := task.Settings[wire.PromoteSettings](a.Stage)
 	if err != nil {
@@ -80,11 +82,12 @@ func interpretRefusal(
 	switch refused.Code {
 	case wire.CodeRolledBack:
 		return out, nil
-	case wire.CodePostponed:
+	case wire.CodePostponed, wire.CodeOlderRun:
 		if v.Stage == wire.Production { // the run has nothing new to release
 			return promoteResult{Promoted: true, Version: v.Version, Why: "it is already in production"}, nil
 		}
-		out.Postponed = true
+		out.Postponed = refused.Code == wire.CodePostponed
+		out.OlderRun = refused.Code == wire.CodeOlderRun
 		return out, nil
 	case wire.CodeInvalid: // a retry would be rejected too
 		return out, &dataplane.InputError{File: "stage " + a.Stage.Name, Text: refused.Message}
@@ -148,7 +151,8 @@ func promoteVersion(ctx context.Context, env task.Env, s wire.PromoteSettings, v
 		out, err = env.Registry.StartDeployment(ctx, s.Name,
 			wire.DeployRequest{Version: version, Spec: *s.Deploy, Auto: true, Reason: why, Unattended: true, FromJob: job})
 	} else {
-		out, err = env.Registry.Promote(ctx, wire.Promote{Model: s.Name, Version: version, Stage: wire.Production, Reason: why, Unattended: true})
+		out, err = env.Registry.Promote(ctx,
+			wire.Promote{Model: s.Name, Version: version, Stage: wire.Production, Reason: why, Unattended: true, FromJob: job})
 	}
 	if err == nil && out.Code != wire.OK {
 		err = &wire.Error{Code: out.Code, Message: out.Error}

@@ -34,7 +34,7 @@ func promoteStarter(ctx context.Context, env task.Env, a wire.Assignment, s wire
 			env.Logger.Info("the starter is not promoted", "model", s.Name, "why", refused.Message)
 			return r, nil
 		}
-		if refused.Code == wire.CodePostponed {
+		if refused.Code == wire.CodePostponed || refused.Code == wire.CodeOlderRun {
 			r.Result, err = task.EncodeResult("warnings", []string{"the new starter is not promoted: " + refused.Message})
 			return r, err
 		}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -168,6 +169,7 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 		Job: wire.Job{
 			ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
 			Spec: s.Text, SpecHash: s.Hash(), Role: role, RegularData: run.State.HasRegularData(&q, role),
+			RunIndex: run.State.RunIndexAfter(q.Extends),
 		},
 		Stages: s.Stages,
 		Deploy: a.deploySettings(r.Context(), spec, q),
@@ -333,11 +335,19 @@ func (a *api) getJob(r *http.Request, v *state.View, on *state.Watch) (wire.JobV
 }
 
 func (a *api) stopJob(r *http.Request, q wire.StopRequest) (wire.SubmitReply, error) {
-	j, err := service.FindJob(a.State.Read(), nil, r.PathValue("job"))
+	before := a.State.Read()
+	j, err := service.FindJob(before, nil, r.PathValue("job"))
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
-	return a.proposeForID(r, wire.CmdStopJob, wire.StopJob{Job: j.ID, Reason: q.Reason, CheckIndex: q.CheckIndex})
+	j = before.PreferActive(j, r.PathValue("job"))
+	reply, err := a.proposeForID(r, wire.CmdStopJob, wire.StopJob{Job: j.ID, Reason: q.Reason, CheckIndex: q.CheckIndex})
+	reply.Note = a.State.Read().DescribeStoppedRollout(before, j.ID)
+	refused, ok := errors.AsType[*wire.Error](err)
+	if ok && refused.Code == wire.CodeConflict && reply.Note != "" { // a canary outlasts its job
+		return wire.SubmitReply{}, service.Conflict("%s; %s", refused.Message, reply.Note)
+	}
+	return reply, err
 }
 
 func (a *api) readLogs(r *http.Request, v *state.View) (wire.LogsReply, error) {

@@ -66,6 +66,9 @@ func (t *tx) startAsDecided(c wire.StartDeployment, index uint64) (string, *wire
 // startForJob deploys a job's version according to the latest decision. If a user has stopped the model, the version is only
 // promoted, so that the model is up to date when it is started again.
 func (t *tx) startForJob(c wire.StartDeployment) (string, *wire.Error) {
+	if err := t.checkRelease(c.Model, c.FromJob); err != nil {
+		return "", err
+	}
 	var submitted uint64
 	if j := t.job(c.FromJob); j != nil {
 		submitted = j.DeployIndex
@@ -75,7 +78,9 @@ func (t *tx) startForJob(c wire.StartDeployment) (string, *wire.Error) {
 	case d == nil || submitted > d.DecidedIndex:
 		return t.startAsDecided(c, submitted)
 	case d.Stopped:
-		return t.promote(wire.Promote{Model: c.Model, Version: c.Version, Stage: wire.Production, Reason: c.Reason, Unattended: c.Unattended})
+		return t.promote(wire.Promote{
+			Model: c.Model, Version: c.Version, Stage: wire.Production, Reason: c.Reason, Unattended: c.Unattended, FromJob: c.FromJob,
+		})
 	}
 	return t.startVersion(withDeploySpec(c, d.Spec))
 }

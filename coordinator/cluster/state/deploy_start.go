@@ -37,6 +37,9 @@ func (t *tx) startVersion(c wire.StartDeployment) (string, *wire.Error) {
 		if t.makesDefault(c) {
 			t.setDeployment(*d, func(d *wire.Deployment) { d.DefaultIndex = t.index })
 		}
+		if d.Next != 0 && d.Run.Job != "" && t.requestingRun(c).Job == "" { // a user takes the rollout over
+			t.setDeployment(*t.deployment(c.Model), func(d *wire.Deployment) { d.Run = wire.RunRef{} })
+		}
 		return c.Model, nil
 	}
 
@@ -68,6 +71,7 @@ func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 	d.Spec = c.Spec
 	d.Auto = c.Auto
 	d.Started = t.now
+	d.Run = t.requestingRun(c)
 	d.Reason = fmt.Sprintf("waits for replicas of version %d", c.Version)
 
 	d.Forced = ""
@@ -110,7 +114,7 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if err := t.checkUnattended(v, c.Unattended); err != nil {
 		return nil, false, err
 	}
-	if err := t.checkPostponed(v, c.FromJob != ""); err != nil {
+	if err := t.checkPostponed(v, c.FromJob != "", c.FromJob); err != nil {
 		return nil, false, err
 	}
 

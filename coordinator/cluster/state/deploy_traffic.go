@@ -74,6 +74,11 @@ func (t *tx) checkTraffic(c wire.MoveTraffic) (m trafficMove, err *wire.Error) {
 	if err != nil {
 		return m, err
 	}
+	if c.Auto && !c.Rollback {
+		if err := t.checkRolloutOrder(m.from); err != nil {
+			return m, err
+		}
+	}
 	m.routes = c.Routes
 	if c.Rollback {
 		m.routes, err = rollbackRoutes(m.from)

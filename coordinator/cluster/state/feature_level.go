@@ -85,6 +85,9 @@ func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < featurelevel.StoredRecords && c.Level >= featurelevel.StoredRecords {
 		t.startAnswerSets()
 	}
+	if before < featurelevel.OrderedReleases && c.Level >= featurelevel.OrderedReleases {
+		t.recordEarlierRuns()
+	}
 	return "", nil
 }
 

@@ -181,6 +181,7 @@ func (t *tx) completeReused(s wire.Stage) {
 func (t *tx) unblockSuccessors(job, name string) {
 	t.storeAnswers(t.stage(job, name))
 	t.feedAfterStage(t.stage(job, name))
+	t.recordRegistration(t.stage(job, name))
 	t.decideTraining(t.stage(job, name))
 	for _, dependent := range listRecords[wire.Stage](nil, t.Txn, tableStages, "after", job, name) {
 		if !dependent.Status.Final() {

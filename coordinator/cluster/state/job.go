@@ -98,7 +98,7 @@ func (t *tx) stopJob(c wire.StopJob) (string, *wire.Error) {
 	if reason == "" {
 		reason = "stopped by hand"
 	}
-	t.endJob(j, wire.Stopped, reason)
+	t.stopRun(j, reason)
 	return j.ID, nil
 }
 

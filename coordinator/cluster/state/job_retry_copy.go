@@ -30,6 +30,7 @@ func (t *tx) copyJob(j wire.Job, id string, rerun []*wire.Stage) *wire.Error {
 	}
 	stages := t.stages(j.ID)
 	t.setJob(j, func(j *wire.Job) {
+		j.RunIndex = t.view().RunIndexAfter(j.ID)
 		j.ID = id
 		j.Marks = wire.JobMarks{}
 		j.Warning = ""

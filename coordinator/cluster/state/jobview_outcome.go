@@ -39,7 +39,8 @@ func (v *View) explainUnreleased(j *wire.JobView) string {
 		return ""
 	}
 	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+evaluateStage)
-	if isEvaluated && hasBaselineWeights(e) && j.PostponeReason() == "" {
+	gaveWay := j.PostponeReason() != "" || decodeField[bool](j.Result, "older_run")
+	if isEvaluated && hasBaselineWeights(e) && !gaveWay {
 		return "the same weights were already in production"
 	}
 	if why := decodeField[string](j.Result, "why"); promoted != nil && why != "" {

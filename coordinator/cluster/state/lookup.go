@@ -32,6 +32,20 @@ func (v *View) FindJob(w *Watch, ref string) (j *wire.Job, candidates []string) 
 	return j, candidates
 }
 
+// PreferActive returns the newest unfinished job with the name ref, if FindJob has found the finished job j by that name. Otherwise
+// it returns j.
+func (v *View) PreferActive(j *wire.Job, ref string) *wire.Job {
+	if j.ID == ref || j.Name != ref || !j.Status.Final() {
+		return j
+	}
+	for _, open := range slices.Backward(v.OpenJobs()) {
+		if open.Name == ref {
+			return open
+		}
+	}
+	return j
+}
+
 // FindDataset finds a dataset by ID or unique ID prefix. It reports ambiguity like FindJob.
 func (v *View) FindDataset(w *Watch, ref string) (d *wire.Dataset, candidates []string) {
 	if d, ok := v.Dataset(w, ref); ok {

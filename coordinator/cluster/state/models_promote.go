@@ -11,6 +11,9 @@ import (
 
 // promote moves a version of a model to a stage, or rolls production back.
 func (t *tx) promote(p wire.Promote) (string, *wire.Error) {
+	if err := t.checkRelease(p.Model, p.FromJob); err != nil {
+		return "", err
+	}
 	return p.Model, t.moveModel(p)
 }
 
@@ -89,7 +92,7 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, overridden st
 	}
 
 	// Only a move into production is subject to gates.
-	if err := t.checkPostponed(v, p.Unattended && !p.Force); err != nil {
+	if err := t.checkPostponed(v, p.Unattended && !p.Force, p.FromJob); err != nil {
 		return nil, "", err
 	}
 	var failedGates string
@@ -214,6 +217,7 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 		m.Staging = replayed.Staging()
 	})
 	t.trackSuccessor(c)
+	t.inheritRuns(c)
 	t.refreshRollbackTarget(m.Name)
 }
 

@@ -171,6 +171,7 @@ func (t *tx) addTrainedVersion(v wire.ModelVersion) int {
 	v.Meta = wire.Meta{}
 	v.Tags = nil
 	v.External = nil
+	v.Runs = nil
 
 	t.putModel(m, func(m *wire.Model) {
 		m.Versions = v.Version

@@ -108,6 +108,8 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	case earlierRollback != nil:
 		item.Kind = wire.NotPromoted
 		item.Reason = earlierRollback.Message
+	case v.wasOlderRun(j.ID):
+		return wire.Attention{}, false // a later run has released its version
 	case version.Starter:
 		return wire.Attention{}, false // it has no gates, and a failed deployment fails its job
 	case !evaluated:

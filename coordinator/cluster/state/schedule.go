@@ -194,7 +194,7 @@ func (t *tx) startRun(c wire.StartRun) (string, *wire.Error) {
 
 // stopOverlappingRun stops a schedule's active job, so that the job with the ID nextJob can start.
 func (t *tx) stopOverlappingRun(active *wire.Job, nextJob string) {
-	t.endJob(active, wire.Stopped, wire.ReasonOverlap+nextJob+" begins (overlap: stop)")
+	t.stopRun(active, wire.ReasonOverlap+nextJob+" begins (overlap: stop)")
 }
 
 // beginRun submits a scheduled run's job, and records the run as started. It records the run as skipped if the job

@@ -40,10 +40,11 @@ func (v *View) findRepeatedRun(name string, rule *wire.TrainingSkip, stages []*w
 	return last
 }
 
-// findLastSuccess returns the validate stage of a pipeline's last successful run, or nil. It ignores backfills.
+// findLastSuccess returns the validate stage of a pipeline's last successful run, or nil. It ignores backfills, and runs that
+// gave way to a later run: a run that took their results would release their version after all.
 func (v *View) findLastSuccess(name string) *wire.Stage {
 	for _, j := range v.JobsNamed(nil, name, maxSearchedJobs) {
-		if j.Status != wire.Done {
+		if j.Status != wire.Done || v.wasOlderRun(j.ID) {
 			continue
 		}
 		if s := v.skippingStage(j.ID); s != nil {
