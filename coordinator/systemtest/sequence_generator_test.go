@@ -35,6 +35,9 @@ var userOperations = map[string]userOperation{
 	"delete-job":  {(*school).deleteJob, 2, 2},
 	"delete-data": {(*school).deleteDataset, 2, 2},
 
+	"retry-old":    {(*school).retryOldRun, 4, 2},
+	"stop-rollout": {(*school).stopDuringRollout, 4, 0},
+
 	"night":        {(*school).awaitScheduledRun, 3, 0},
 	"retag":        {(*school).retagItems, 1, 0},
 	"accept-drift": {(*school).acceptDrift, 1, 1},

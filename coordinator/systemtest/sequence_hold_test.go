@@ -3,6 +3,7 @@ package systemtest
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cohort/coordinator/wire"
@@ -15,6 +16,8 @@ type stageHold struct {
 	mu     sync.Mutex
 	stage  string            // empty if no stage is held
 	stages map[string]string // the stage of each assigned task
+
+	replicas atomic.Bool // new replicas do not become ready
 }
 
 func (h *stageHold) set(stage string) {
@@ -63,6 +66,16 @@ func (c holdingClient) Result(ctx context.Context, r wire.TaskResult) (wire.Outc
 		sleep(100 * time.Millisecond)
 	}
 	return c.Coordinator.Result(ctx, r)
+}
+
+func (c holdingClient) Ready(ctx context.Context, r wire.TaskReady) (wire.Outcome, error) {
+	for r.Addr != "" && c.hold.replicas.Load() {
+		if err := ctx.Err(); err != nil {
+			return wire.Outcome{}, err
+		}
+		sleep(100 * time.Millisecond)
+	}
+	return c.Coordinator.Ready(ctx, r)
 }
 
 // holdAt returns an operation that holds all jobs at a stage, until the next hold or release.
