@@ -29,7 +29,7 @@ func (s Spec) LacksMaskKey() bool {
 func SubmissionWarnings(text []byte, now time.Time, set ...string) []string {
 	spec, warnings := decodeWithWarnings(text, now, set)
 	if spec != nil && spec.LacksMaskKey() {
-		const advice = "For real data, set mask.key in the job file to the same reference as the coordinators' mask.key, " +
+		const advice = "For real data, set it to the same reference as the coordinators' mask.key, " +
 			"such as env:MASK_KEY (cohort docs security)"
 		return append(warnings, "mask.key is not set: "+PublicMaskRisk+". "+advice)
 	}
