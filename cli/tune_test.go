@@ -117,6 +117,12 @@ func TestStudy_ReusesFinishedTrialsWhenExtended(t *testing.T) {
 	}
 	longer, o := run("tune", "extend", again.ID, "--trials", "7")
 	o.expect(t, 0, "4 of 7 trials were reused")
+	if longer.Extends != again.ID {
+		t.Errorf("the job extends %q, want %q", longer.Extends, again.ID)
+	}
+	if longer.RunIndex != again.CreateIndex {
+		t.Errorf("the extension's run index is %d, want its study's %d", longer.RunIndex, again.CreateIndex)
+	}
 	more := studyAt(t, url, longer.ID)
 	if more.Ended != 7 || reused(longer) == all {
 		t.Errorf("%+v, reused %q", more, reused(longer))
