@@ -39,6 +39,6 @@ func (p *program) jobStopCommand() *cli.Command {
 		return nil
 	})
 	command.Description = `A name selects the newest active job with that name. If the job has begun a rollout and no
-traffic has moved, the rollout is cancelled. Otherwise the rollout continues.`
+traffic has moved, the rollout is cancelled, unless a user or another job has also asked for it.`
 	return command
 }

@@ -62,13 +62,15 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	return view
 }
 
-// explainJobWait returns a better reason than the stored reason why a job waits for its first ready stage, or "".
+// explainJobWait returns a better reason than the stored reason why no stage of a job works, or "". ready is its first ready stage.
 func (v *View) explainJobWait(w *Watch, j *wire.Job, ready *wire.Stage) string {
-	if j.Reason == "" && ready.Status != wire.Running { // another stage runs
-		return ""
+	for s := range v.Running(j.ID) {
+		if v.withWaitReason(w, s).Status == wire.Running {
+			return ""
+		}
 	}
 	explained := v.withWaitReason(w, ready)
-	if explained == ready { // not a copy, so it has no better reason
+	if explained == ready && j.Reason != "" { // not a copy, so it has no better reason
 		return ""
 	}
 	return "stage " + ready.Name + " " + explained.Reason

@@ -81,6 +81,7 @@ func (p *planner) recallOutsiders(s *wire.Stage) {
 
 // hasRoomInTeam reports whether a further task of a stage fits on a node that can share a round with the team.
 func (p *planner) hasRoomInTeam(s *wire.Stage, team places) bool {
+	p.beginTurn(s, true) // the replacement must respect the reservations of higher priorities
 	nodes := p.broken.linkedTo(team, p.allowedNodes(s))
 	_, ok := p.bestOfferAmong(nodes, withMemoryEstimate(p.v, s), nil, nil)
 	return ok
@@ -101,7 +102,7 @@ func (p *planner) rankTasksToKeep(s *wire.Stage) []*wire.Task {
 		return 2
 	}
 	tasks := slices.Collect(p.v.RunningTasks(s.Job, s.Name))
-	tasks = slices.DeleteFunc(tasks, func(k *wire.Task) bool { return k.Recalled != "" })
+	tasks = slices.DeleteFunc(tasks, func(k *wire.Task) bool { return p.leaving[k] })
 	slices.SortFunc(tasks, func(a, b *wire.Task) int {
 		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(len(p.broken[a.Node]), len(p.broken[b.Node])), compareAge(a, b))
 	})

@@ -45,7 +45,6 @@ func (p *planner) decide() {
 
 	jobs := p.v.OpenJobs()
 	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.Priority, a.Priority) })
-	p.recallUnreachable(jobs)
 	p.largestWaiting = p.findLargestWaiting(jobs)
 	for len(jobs) > 0 {
 		p.lowestPriority = jobs[len(jobs)-1].Priority
@@ -79,6 +78,7 @@ func (p *planner) placeJobs(jobs []*wire.Job) {
 	p.growing = nil
 	p.unplacedGrowth = nil
 	p.hasUnplaced = false
+	p.recallUnreachable(jobs)
 	p.recallable = p.findRecallable()
 	for _, j := range jobs {
 		for s := range p.v.Ready(j.ID) {
@@ -203,6 +203,11 @@ func (p *planner) isFull(s *wire.Stage) bool {
 // placeStage assigns as many of a stage's pending tasks as possible.
 func (p *planner) placeStage(s *wire.Stage) {
 	pending := p.assignableTasks(s)
+	if p.isPausedBelowMinimum(s, len(pending)) {
+		p.beginTurn(s, s.Started > 0)
+		p.reserveMinimum(unplacedTasks{s: withMemoryEstimate(p.v, s), minTasks: p.countMissing(s), reserved: p.reservedGPUs})
+		return
+	}
 	if len(pending) == 0 {
 		return
 	}

@@ -3,6 +3,7 @@ package placement
 import (
 	"maps"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -16,6 +17,11 @@ type growingStage struct {
 	placed  int // number of the stage's placements in planner.batch
 }
 
+// isPausedBelowMinimum reports whether a stage cannot reach its minimum of several tasks, because some of them wait for their retry.
+func (p *planner) isPausedBelowMinimum(s *wire.Stage, assignable int) bool {
+	return s.Run == jobfile.Elastic && s.Min > 1 && assignable < p.countMissing(s)
+}
+
 // placeElastic assigns enough tasks for an elastic stage to reach its minimum, or none at all. Each task gets a
 // separate node or GPU if enough are available. If the minimum fits, the remaining tasks are queued for growElastic.
 func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
@@ -27,9 +33,6 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	}
 	p.occupied[stageID(s)] = occupied
 	missing := max(s.Min-running, 0)
-	if len(pending) < missing {
-		return // some tasks wait for their retry
-	}
 	p.beginTurn(s, missing > 0 && s.Started > 0)
 
 	g := growingStage{s: s, failed: failuresOf(p.v.Tasks(nil, s.Job, s.Name)), first: len(p.batch)}
@@ -47,7 +50,7 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 			p.occupied[stageID(s)] = occupiedBefore
 			isImminent := p.postpone(unplacedTasks{s: s, tasks: missing, minTasks: missing})
 			if isImminent && len(growth) > 0 {
-				p.postponeGrowth(s, len(growth))
+				p.postponeGrowth(g, len(growth))
 			}
 			return
 		}
@@ -116,7 +119,7 @@ func (p *planner) growElastic() {
 				break // the members share their retries, so one faulty worker would fail the stage
 			}
 			if !ok || p.placed >= maxPlacements {
-				p.postponeGrowth(g.s, len(g.pending)-assigned)
+				p.postponeGrowth(g, len(g.pending)-assigned)
 				break
 			}
 			occupied.add(o.node.ID, o.granted)
@@ -128,8 +131,11 @@ func (p *planner) growElastic() {
 }
 
 // postponeGrowth records that no node has room for the tasks by which an elastic stage could grow.
-func (p *planner) postponeGrowth(s *wire.Stage, tasks int) {
-	u := unplacedTasks{s: s, tasks: tasks, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs}
+func (p *planner) postponeGrowth(g growingStage, tasks int) {
+	if g.s.Kind == stagekind.Extract && len(g.failed) > 0 {
+		return // it might preempt a task on a worker that it then avoids
+	}
+	u := unplacedTasks{s: g.s, tasks: tasks, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs}
 	p.unplacedGrowth = append(p.unplacedGrowth, u)
 }
 

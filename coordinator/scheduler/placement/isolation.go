@@ -2,6 +2,7 @@ package placement
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"cohort/coordinator/cluster/state"
@@ -56,7 +57,7 @@ func (p *planner) admits(n *wire.Node, s *wire.Stage, tenants []tenant) bool {
 // reserveProcess withholds one busy worker from later jobs, if the waiting stage is isolated. Otherwise a steady supply of
 // tasks could keep every worker from becoming idle.
 func (p *planner) reserveProcess(s *wire.Stage) {
-	if !state.NeedsIsolation(s) {
+	if !state.NeedsIsolation(s) || slices.Contains(slices.Collect(maps.Values(p.reservedProcesses)), stageID(s)) {
 		return
 	}
 	blamed := p.v.BlamedWorker(s)

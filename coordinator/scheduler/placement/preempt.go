@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
 
@@ -68,13 +67,8 @@ func (p *planner) makeRoom(u unplacedTasks) bool {
 	p.recallTasks(idle, "released to job "+u.s.Job+", because this stage is below its minimum")
 	p.recallable = slices.DeleteFunc(p.recallable, func(k *wire.Task) bool { return p.leaving[k] })
 
-	p.reservations = append(p.reservations, reservation{stage: u.s, priority: p.turn.priority, resources: plan.resources, isImminent: true})
+	p.addReservation(reservation{stage: u.s, priority: p.turn.priority, resources: plan.resources, isImminent: true})
 	p.occupied[stageID(u.s)] = plan.occupied
-	for _, n := range p.nodes {
-		if _, isPlanned := plan.resources[n.ID]; isPlanned && state.NeedsIsolation(u.s) {
-			p.reservedProcesses[processOf(n)] = stageID(u.s)
-		}
-	}
 	return true
 }
 
@@ -147,7 +141,8 @@ func (p *planner) findPlace(
 		victims = slices.DeleteFunc(slices.Clone(candidates), func(k *wire.Task) bool {
 			return !slices.ContainsFunc(p.tenants[processOf(n)], func(t tenant) bool { return t.task == k })
 		})
-		if o, ok = offerWithout(n, victims); !ok {
+		o, ok = offerWithout(n, victims)
+		if !ok {
 			continue
 		}
 		for k := len(victims) - 1; k >= 0; k-- { // spare the tasks that are not needed, the most valuable first

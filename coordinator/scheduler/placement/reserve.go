@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
@@ -101,18 +102,31 @@ func (p *planner) reserveMinimum(u unplacedTasks) {
 	r.resources, r.outranks = p.planMinimum(u, p.sumReservations(all), yields)
 	fits := r.outranks
 	if !fits && r.keepsPlace {
-		r.resources, fits = p.planMinimum(u, p.sumReservations(all), isOutside(u.s))
+		r.resources, fits = p.planMinimum(u, p.sumReservations(all), everyTenant)
 	}
 	if fits {
-		p.reservations = append(p.reservations, r)
+		p.addReservation(r)
+	}
+}
+
+// addReservation makes a reservation. An isolated stage needs whole workers, so it reserves their processes too.
+func (p *planner) addReservation(r reservation) {
+	p.reservations = append(p.reservations, r)
+	if !state.NeedsIsolation(r.stage) {
+		return
+	}
+	for _, n := range p.nodes {
+		if _, isReserved := r.resources[n.ID]; isReserved {
+			p.reservedProcesses[processOf(n)] = stageID(r.stage)
+		}
 	}
 }
 
 // planMinimum returns the resources that u.minTasks tasks would get once the tenants that ends selects have ended. taken has
 // the resources that other stages would get, and is modified.
 //
-// Each task goes to the node that lacks the least. A reservation keeps that node from lacking more, so the choice settles on
-// nodes that drain, however often it is repeated.
+// Each task goes to the node that lacks the least. The stages that the reservation binds cannot make that node lack more, so
+// the choice settles on nodes that drain.
 func (p *planner) planMinimum(u unplacedTasks, taken byNode, ends func(tenant) bool) (planned byNode, ok bool) {
 	planned = byNode{}
 	nodes := p.allowedNodes(u.s)
@@ -146,7 +160,7 @@ func (p *planner) offerAfter(u unplacedTasks, n *wire.Node, taken wire.Resources
 	room := p.free[n.ID].Less(taken)
 	var staying []tenant
 	for _, t := range p.tenants[processOf(n)] {
-		if !ends(t) {
+		if !ends(t) || belongsTo(t.task, u.s) { // the stage's own tasks count towards its minimum, even if they are leaving
 			staying = append(staying, t)
 		} else if t.node == n.ID {
 			room = room.Plus(t.granted)
@@ -156,10 +170,7 @@ func (p *planner) offerAfter(u unplacedTasks, n *wire.Node, taken wire.Resources
 	return o, ok && p.admits(n, u.s, staying)
 }
 
-// isOutside returns a predicate for the tenants that do not belong to a stage.
-func isOutside(s *wire.Stage) func(tenant) bool {
-	return func(t tenant) bool { return !belongsTo(t.task, s) }
-}
+func everyTenant(tenant) bool { return true }
 
 func belongsTo(k *wire.Task, s *wire.Stage) bool { return k.Job == s.Job && k.Stage == s.Name }
 

@@ -90,6 +90,12 @@ func TestDecide_LetsStagesBelowTheirMinimumGiveWay(t *testing.T) {
 					c.loseOneWorker(fmt.Sprint("j", k))
 				}
 			}
+			c.Decide()
+			for _, k := range c.Running() {
+				if k.Recalled != "" && test.want[k.Job] > 0 {
+					t.Errorf("task %s was %s, want its stage to keep it", k.ID, k.Recalled)
+				}
+			}
 			c.settleRecalls()
 			c.expectTasks("after the losses", test.want)
 		})
@@ -115,6 +121,40 @@ func TestDecide_KeepsPlaceOfStageThatGaveWay(t *testing.T) {
 	c.Expect("explanation", want, placement.ExplainReservations(c.Store.Read(), "later", c.Now))
 	c.finishOneTask("small")
 	c.expectTasks("after the small job", map[string]int{"large": 3})
+}
+
+func TestDecide_KeepsPlaceDuringRetryBackoff(t *testing.T) {
+	c := newSmallWorkers(t, "a", "b")
+	training := elastic(2, 2)
+	training.Retries = 1
+	c.Submit("urgent", 5, training)
+	c.Submit("low", 0, commands(5, 0))
+	c.Decide()
+	k := c.firstTaskOf("urgent")
+	c.Must(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token, Error: "failed", Cause: wire.CauseTask})
+	c.settleRecalls()
+	c.expectTasks("during the backoff", map[string]int{"urgent": 1})
+	c.Now += schedulertest.Hour
+	c.Decide()
+	c.expectTasks("after the backoff", map[string]int{"urgent": 2})
+}
+
+func TestDecide_KeepsTaskBehindBrokenLinkIfItsReplacementHasNoRoom(t *testing.T) {
+	c := newSmallWorkers(t, "a", "b")
+	c.Submit("low", 0, elastic(2, 2))
+	c.Decide()
+	for _, id := range []string{"c", "d"} {
+		n := wire.Node{ID: id, Session: "s", Resources: wire.Resources{Cores: 1, MemoryMB: 1 << 22}, Stages: stagekind.Versions()}
+		c.Must(wire.CmdRegisterNode, wire.RegisterNode{Node: n})
+	}
+	c.Submit("command", 0, commands(1, 1<<21))
+	c.Decide()
+	large := elastic(2, 2)
+	large.Resources.MemoryMB = 1 << 21 // fits only on c and d
+	c.Submit("high", 5, large)
+	c.breakLinks("ab")
+	c.Decide()
+	c.Expect("recalled tasks", 0, c.leave())
 }
 
 func TestDecide_ReservesWorkersOnlyAgainstLowerPriorities(t *testing.T) {

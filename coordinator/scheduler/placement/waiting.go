@@ -30,7 +30,9 @@ func (p *planner) postpone(u unplacedTasks) (isImminent bool) {
 
 	if u.isGrowth {
 		p.unplacedGrowth = append(p.unplacedGrowth, u)
-	} else if isImminent = p.makeRoom(u); !isImminent {
+	} else if p.makeRoom(u) {
+		isImminent = true
+	} else {
 		p.reserveMinimum(u)
 	}
 	needsWholePlaces := u.s.GPU > 0 || state.NeedsIsolation(u.s)
@@ -43,7 +45,7 @@ func (p *planner) postpone(u unplacedTasks) (isImminent bool) {
 
 // canEverFit reports whether further tasks of a stage fit once all other tasks have ended. Services never end.
 func (p *planner) canEverFit(s *wire.Stage, tasks int) bool {
-	_, ok := p.planMinimum(unplacedTasks{s: s, minTasks: tasks}, byNode{}, isOutside(s))
+	_, ok := p.planMinimum(unplacedTasks{s: s, minTasks: tasks}, byNode{}, everyTenant)
 	return ok
 }
 
@@ -63,7 +65,8 @@ func FindWaitingJob(v *state.View, priority int) *wire.Job {
 			if missing > 0 && s.Run == jobfile.Gang {
 				missing = s.Tasks
 			}
-			if missing > 0 && p.canEverFit(withMemoryEstimate(v, s), missing) {
+			isGrowth := s.Run == jobfile.Batch && p.hasRunningTask(s)
+			if missing > 0 && !isGrowth && p.canEverFit(withMemoryEstimate(v, s), missing) {
 				return j
 			}
 		}
@@ -83,21 +86,25 @@ func ExplainReservations(v *state.View, job string, now int64) map[string]string
 
 // explainWait records an explanation if the free resources suffice for unplaced tasks.
 func (p *planner) explainWait(u unplacedTasks) {
-	fitting := 0
+	var fitting []string // a node for each task that fits
 	for _, n := range p.allowedNodes(u.s) {
-		for free := p.free[n.ID]; fitting < u.minTasks; fitting++ {
+		for free := p.free[n.ID]; len(fitting) < u.minTasks; {
 			o, ok := p.offerOf(u.s, n, free, nil)
 			if !ok {
 				break
 			}
 			free = free.Less(o.granted)
+			fitting = append(fitting, n.ID)
 		}
 	}
-	if fitting < u.minTasks || state.NeedsIsolation(u.s) || p.placed >= maxPlacements {
+	if len(fitting) < u.minTasks || state.NeedsIsolation(u.s) || p.placed >= maxPlacements {
 		return
 	}
 	owner := "another stage" // that waits for a GPU, or must run alone
-	if k := slices.IndexFunc(p.reservations, p.isBoundBy); k >= 0 {
+	isInTheWay := func(r reservation) bool {
+		return p.isBoundBy(r) && slices.ContainsFunc(fitting, func(node string) bool { return r.resources[node] != wire.Resources{} })
+	}
+	if k := slices.IndexFunc(p.reservations, isInTheWay); k >= 0 {
 		owner = "job " + p.reservations[k].stage.Job
 	}
 	p.explanations[u.s.Name] = "the free resources are reserved for " + owner
