@@ -145,7 +145,7 @@ func (p *planner) findPlace(
 		if !ok {
 			continue
 		}
-		for k := len(victims) - 1; k >= 0; k-- { // spare the tasks that are not needed, the most valuable first
+		for k := range slices.Backward(victims) { // spare the tasks that are not needed, the most valuable first
 			fewer := slices.Delete(slices.Clone(victims), k, k+1)
 			if smaller, fits := offerWithout(n, fewer); fits {
 				o = smaller
