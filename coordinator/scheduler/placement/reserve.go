@@ -151,7 +151,8 @@ func (p *planner) planMinimum(u unplacedTasks, taken byNode, ends func(tenant) b
 }
 
 func compareLack(a, b wire.Resources) int {
-	return cmp.Or(cmp.Compare(slices.Max(a.GPUs[:]), slices.Max(b.GPUs[:])), cmp.Compare(a.MemoryMB, b.MemoryMB), cmp.Compare(a.Cores, b.Cores))
+	byGPU := cmp.Compare(slices.Max(a.GPUs[:]), slices.Max(b.GPUs[:]))
+	return cmp.Or(byGPU, cmp.Compare(a.MemoryMB, b.MemoryMB), cmp.Compare(a.Cores, b.Cores))
 }
 
 // offerAfter returns what a node would offer one of the unplaced tasks once the tenants that ends selects have ended. taken is
