@@ -105,6 +105,8 @@ func (c *call) commandLineOnlyFlags() []cli.Flag {
 		return studentListFlags()
 	case strings.HasPrefix(command, "cohort bench ") && flagOf(c.leaf(), "preset") != nil:
 		return logMappingFlags()
+	case command == "cohort node drain":
+		return []cli.Flag{flagOf(c.leaf(), "keep")}
 	}
 	return nil
 }

@@ -153,7 +153,7 @@ func (c *call) flag(w string, rest []string) (used int, err error) {
 	case name == "version" && len(c.path) == 0:
 		return 0, c.step("version")
 	}
-	if !set && c.wantsValue(name) {
+	if !set && c.wantsValue(name) && !c.isSwitchOfNextCommand(name, rest) {
 		if len(rest) == 0 {
 			return 0, usagef("flag --%s needs a value", name)
 		}
@@ -166,7 +166,7 @@ func (c *call) flag(w string, rest []string) (used int, err error) {
 }
 
 // wantsValue reports whether the named flag takes a value. It checks all commands that the words so far could still
-// lead to. They always agree, because a test enforces that a flag name takes a value in all commands or in none.
+// lead to. A test enforces that they agree, except for --keep; see isSwitchOfNextCommand.
 func (c *call) wantsValue(name string) bool {
 	found := false
 	visitCommands(c.scope(), func(k *cli.Command) {
@@ -176,6 +176,20 @@ func (c *call) wantsValue(name string) bool {
 		}
 	})
 	return found
+}
+
+// isSwitchOfNextCommand reports whether the next word is a command under which the named flag is boolean, as in
+// "cohort --keep node drain". In other commands, --keep takes a number or a duration, which is never a command's name.
+func (c *call) isSwitchOfNextCommand(name string, rest []string) (isSwitch bool) {
+	for _, next := range c.subcommands() {
+		if len(rest) > 0 && next.HasName(rest[0]) {
+			visitCommands([]*cli.Command{next}, func(k *cli.Command) {
+				_, isBoolean := flagOf(k, name).(*cli.BoolFlag)
+				isSwitch = isSwitch || isBoolean
+			})
+		}
+	}
+	return isSwitch
 }
 
 func (c *call) scope() []*cli.Command {

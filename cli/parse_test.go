@@ -62,6 +62,9 @@ func TestFlags_HaveSameArityInEveryCommand(t *testing.T) {
 	visitCommands((&program{}).commands(), func(c *cli.Command) {
 		for _, f := range c.Flags {
 			_, boolean := f.(*cli.BoolFlag)
+			if c.Name == "drain" && f.Names()[0] == "keep" {
+				continue // see TestParse_TellsKeepOfDrainFromKeepWithValue
+			}
 			for _, name := range f.Names() {
 				if before, known := takes[name]; known && before == boolean {
 					t.Errorf("--%s of %s takes a value in one command and not in another", name, c.Name)
@@ -72,6 +75,33 @@ func TestFlags_HaveSameArityInEveryCommand(t *testing.T) {
 	})
 	if len(takes) < 10 {
 		t.Errorf("only %d flags: the test looks at the wrong tree", len(takes))
+	}
+}
+
+func TestParse_TellsKeepOfDrainFromKeepWithValue(t *testing.T) {
+	t.Parallel()
+	for words, want := range map[string]string{
+		"--keep node drain w1":       "cohort node drain --keep -- w1",
+		"node --keep drain w1":       "cohort node drain --keep -- w1",
+		"node drain --keep w1":       "cohort node drain --keep -- w1",
+		"--keep 3 model delete math": "cohort model delete --keep=3 -- math",
+		"model delete --keep 3 math": "cohort model delete --keep=3 -- math",
+	} {
+		if got := line(t, words); got != want {
+			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
+func TestFillUnsetFlags_IgnoresKeepVariableForDrain(t *testing.T) {
+	t.Parallel()
+	p := &program{env: map[string]string{"COHORT_KEEP": "30d"}}
+	c, err := parseArguments(p.commands(), []string{"node", "drain", "w1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, ok := p.variables(c)["keep"]; ok {
+		t.Errorf("--keep = %q, want it unset", got)
 	}
 }
 
