@@ -75,8 +75,11 @@ func FindWaitingJob(v *state.View, priority int) *wire.Job {
 }
 
 // ExplainReservations returns a clause for each stage of a job that would fit if no free resources were reserved, by the stage's
-// name. It costs as much as Decide.
+// name. It costs as much as Decide, so it skips a job that is alone: such a job can wait only for its own stages.
 func ExplainReservations(v *state.View, job string, now int64) map[string]string {
+	if len(v.OpenJobs()) < 2 {
+		return nil
+	}
 	p := newPlanner(v, now)
 	p.explainedJob = job
 	p.explanations = map[string]string{}
