@@ -26,7 +26,7 @@ func TestExpand_GivesReKTModelGPUOnlyOnRequest(t *testing.T) {
 		return stages[slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Name == "train" })], nil
 	}
 	if s, err := train(wire.FeatureLevel, "model.kind=dkt"); err != nil || s.GPU != 100 || !s.OrCPU {
-		t.Errorf("dkt with auto asks for %d %%, or the processor: %v; %v", s.GPU, s.OrCPU, err)
+		t.Errorf("dkt with auto asks for %d %%, or the CPU: %v; %v", s.GPU, s.OrCPU, err)
 	}
 	auto, err := train(stagekind.ReKTOnGPUs-1, "model.kind=rekt")
 	if err != nil || auto.GPU != 0 {
@@ -34,13 +34,13 @@ func TestExpand_GivesReKTModelGPUOnlyOnRequest(t *testing.T) {
 	}
 	half, err := train(stagekind.ReKTOnGPUs, "model.kind=rekt", "train.gpu=0.5")
 	if err != nil || half.GPU != 50 || half.OrCPU {
-		t.Errorf("rekt with 0.5 asks for %d %%, or the processor: %v; %v", half.GPU, half.OrCPU, err)
+		t.Errorf("rekt with 0.5 asks for %d %%, or the CPU: %v; %v", half.GPU, half.OrCPU, err)
 	}
 	if !bytes.Equal(half.Settings, auto.Settings) || half.Version != auto.Version {
-		t.Errorf("on a GPU it is another training, which workers of the release before may not know: %s, %s", half.Settings, auto.Settings)
+		t.Errorf("on a GPU it is another training, which workers of the previous release may not know: %s, %s", half.Settings, auto.Settings)
 	}
 	if _, err := train(stagekind.ReKTOnGPUs-1, "model.kind=rekt", "train.gpu=0.5"); err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Errorf("while the release before may return: %v", err)
+		t.Errorf("while the previous release may return: %v", err)
 	}
 }
 
@@ -60,13 +60,13 @@ func TestExpand_BF16OnCPUDoesNotShareCacheWithGPU(t *testing.T) {
 	}
 	onGPU, err := train(wire.FeatureLevel, "auto")
 	if err != nil || onGPU.GPU != 100 || onGPU.OrCPU {
-		t.Errorf("auto asks for %d %%, or the processor: %v; %v", onGPU.GPU, onGPU.OrCPU, err)
+		t.Errorf("auto asks for %d %%, or the CPU: %v; %v", onGPU.GPU, onGPU.OrCPU, err)
 	}
 	onCPU, err := train(wire.FeatureLevel, "none")
 	if err != nil || onCPU.GPU != 0 || bytes.Equal(onCPU.Settings, onGPU.Settings) {
 		t.Errorf("none asks for %d %% of a GPU, with the settings %s; %v", onCPU.GPU, onCPU.Settings, err)
 	}
 	if _, err := train(stagekind.BF16OnCPUs-1, "none"); err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Errorf("while the release before may return: %v", err)
+		t.Errorf("while the previous release may return: %v", err)
 	}
 }

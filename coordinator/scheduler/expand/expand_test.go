@@ -72,7 +72,8 @@ func TestExpand_ShardsDependOnSplitIfModelHasExtraInputs(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, folds := stages[at].Inputs["folds"]
-			if want := inputs != nil; (s.Split != nil) != want || folds != want || len(s.Inputs) != len(inputs) || want && s.Split.Test != spec.Split.Test {
+			if want := inputs != nil; (s.Split != nil) != want || folds != want || len(s.Inputs) != len(inputs) ||
+				(want && s.Split.Test != spec.Split.Test) {
 				t.Errorf("%s, inputs %v: settings %s of %v", kind, inputs, stages[at].Settings, stages[at].Inputs)
 			}
 		}
@@ -110,7 +111,7 @@ func TestExpand_RejectsInvalidGraphs(t *testing.T) {
 		"empty":       {},
 	} {
 		if _, err := expand.Stages(jobfile.Spec{Kind: "graph", Stages: nodes}, expand.Run{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", want, err)
+			t.Errorf("got error %v, want %q", err, want)
 		}
 	}
 	if _, err := expand.Stages(jobfile.Spec{Kind: "poem"}, expand.Run{}); err == nil {

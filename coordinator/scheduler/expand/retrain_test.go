@@ -40,11 +40,13 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	schedulertest.Golden(t, "retrain.txt", listed(c.Stages))
 	var set wire.EvaluateSettings
 	k := slices.IndexFunc(c.Stages, func(s wire.Stage) bool { return s.Name == "evaluate" })
-	if err := json.Unmarshal(c.Stages[k].Settings, &set); err != nil || set.Margin != wire.ForgettingMargin || !set.AllowsChance || set.Gates.Improvement != 0 || set.Quality != wire.QualityPassed {
-		t.Errorf("%+v, %v", set, err)
+	if err := json.Unmarshal(c.Stages[k].Settings, &set); err != nil || set.Margin != wire.ForgettingMargin ||
+		!set.AllowsChance || set.Gates.Improvement != 0 || set.Quality != wire.QualityPassed {
+		t.Errorf("unexpected settings %+v, error %v", set, err)
 	}
 	made, erased, err := expand.ParseStored(&c.Job)
-	if err != nil || !erased || made.Model.Hidden != 77 || made.Train.LR != 0.5 || made.Tune.Trials != 0 || made.Deploys() || !strings.Contains(c.Job.Spec, "sha256:forgotten") {
+	if err != nil || !erased || made.Model.Hidden != 77 || made.Train.LR != 0.5 || made.Tune.Trials != 0 ||
+		made.Deploys() || !strings.Contains(c.Job.Spec, "sha256:forgotten") {
 		t.Errorf("%v, erased %v, job file %s", err, erased, c.Job.Spec)
 	}
 	check, err := retrain.VerificationJobFile(&c.Job, m)
@@ -53,14 +55,15 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	}
 	spec, err = jobfile.ParseSpec("certificate", []byte(check))
 	if err != nil || spec.Data.Events != retrain.RemainingEvents || spec.Register.Model != "" || spec.Train.LR != 0.5 {
-		t.Errorf("%v: %s", err, check)
+		t.Errorf("unexpected result %s, error %v", check, err)
 	}
 }
 
 func TestRetrain_GatesAllowSmallDropInAUC(t *testing.T) {
 	set := wire.EvaluateSettings{Margin: wire.ForgettingMargin, Gates: jobfile.GatesSpec{Accuracy: 0.7}}
 	for auc, want := range map[float64]string{0.80: "", 0.7951: "", 0.7949: "margin"} {
-		names, text := wire.FailedGates(set.CheckGates(wire.Evaluation{Baseline: 1, Of: wire.Measures{AUC: auc, Accuracy: 0.7}, Against: wire.Measures{AUC: 0.8}}))
+		evaluation := wire.Evaluation{Baseline: 1, Of: wire.Measures{AUC: auc, Accuracy: 0.7}, Against: wire.Measures{AUC: 0.8}}
+		names, text := wire.FailedGates(set.CheckGates(evaluation))
 		if names != want {
 			t.Errorf("AUC %v fails %q: %s", auc, names, text)
 		}

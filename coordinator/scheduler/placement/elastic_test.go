@@ -85,7 +85,7 @@ func TestDecide_PreemptsLowerPriorityElasticTasks(t *testing.T) {
 	c.Expect("members that leave", 2, c.leave())
 	c.Decide()
 	c.Expect("high has two nodes", 2, len(c.granted("high")))
-	c.Expect("low goes on", 1, len(c.granted("low")))
+	c.Expect("low continues", 1, len(c.granted("low")))
 	for _, k := range c.Running() {
 		if k.Job == "high" {
 			c.Apply(wire.CmdTaskResult, wire.TaskResult{Task: k.ID, Token: k.Token})
@@ -111,7 +111,7 @@ func TestDecide_RecallsElasticTasksFromDrainingNode(t *testing.T) {
 	c.Decide()
 	c.Expect("members that leave", 1, c.leave())
 	c.Decide()
-	c.Expect("the other goes on", map[string]int{"b": 1}, c.granted("j"))
+	c.Expect("the other continues", map[string]int{"b": 1}, c.granted("j"))
 }
 
 // roundTest simulates the members of an elastic stage for FormRounds.
@@ -215,7 +215,7 @@ func TestFormRounds_AddsJoiningMembersAndDropsLostMembers(t *testing.T) {
 	c.request(all[2], 0, "")
 	c.Expect("what is being saved is waited for", []string{}, tasksOf(c.form()))
 	c.leave()
-	c.Expect("then it goes on", []string{"2"}, tasksOf(c.form()))
+	c.Expect("then it continues", []string{"2"}, tasksOf(c.form()))
 }
 
 func TestFormRounds_WaitsForMinimumNumberOfMembers(t *testing.T) {

@@ -53,5 +53,5 @@ func TestGPUs_TaskWithOptionalGPUFallsBackToCPU(t *testing.T) {
 	c.Submit("second", 0, asks(100, true))
 	c.Decide()
 	c.Expect("a free GPU is taken", [2]int{100, 0}, c.gpus("first"))
-	c.Expect("else the processor", [2]int{0, 0}, c.gpus("second"))
+	c.Expect("otherwise the CPU", [2]int{0, 0}, c.gpus("second"))
 }

@@ -147,7 +147,7 @@ func TestRollout_DoesNotRollBackOnTooFewSamples(t *testing.T) {
 		h.Live[2] = stats
 		h.Pass(5 * time.Minute)
 		if d := h.Deployment(); d.Status != wire.Live || d.Routes[0].Version != 2 {
-			t.Errorf("%s: %+v", name, d)
+			t.Errorf("%s: unexpected deployment %+v", name, d)
 		}
 	}
 }

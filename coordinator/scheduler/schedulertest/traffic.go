@@ -71,8 +71,14 @@ func (h *Traffic) Register(model, job, weights string, auc float64) {
 	evaluate, _ := json.Marshal(wire.EvaluateSettings{Name: model, Gates: jobfile.DefaultGates()})
 	register, _ := json.Marshal(wire.RegisterSettings{Name: model, Evaluation: "evaluate"})
 	h.Submit(job, 0,
-		wire.Stage{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: evaluate, Inputs: map[string]string{"weights": weights, "production": "@" + model}},
-		wire.Stage{Name: "register", Kind: stagekind.Register, Run: jobfile.Batch, Tasks: 1, Settings: register, After: []string{"evaluate"}, Inputs: map[string]string{"weights": weights}})
+		wire.Stage{
+			Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: evaluate,
+			Inputs: map[string]string{"weights": weights, "production": "@" + model},
+		},
+		wire.Stage{
+			Name: "register", Kind: stagekind.Register, Run: jobfile.Batch, Tasks: 1, Settings: register,
+			After: []string{"evaluate"}, Inputs: map[string]string{"weights": weights},
+		})
 	s, _ := h.Store.Read().Stage(nil, job, "evaluate")
 	e := &wire.Evaluation{
 		Candidate: weights, BaselineWeights: s.Resolved["production"], Quality: wire.QualityPassed,
