@@ -22,6 +22,8 @@ type Event struct {
 	// Updated decides which record is kept when an answer is recorded several times. The highest value wins, and a tie
 	// goes to the record that was read last. It is stored only beside a dataset; see lake.Extraction.Written.
 	Updated int64
+	// File orders the records that have equal values of Updated. It is stored only beside a dataset too.
+	File FileStamp
 	// Together identifies the student's submission that included the answer. It is empty if unknown. See Moment.
 	Together string
 	// Groups holds the values of the group columns, such as the student's school; see JoinGroups. It is used only in

@@ -82,8 +82,8 @@ func areAllVisible(records []dataplane.Event) bool {
 	return true
 }
 
-// Markers has the revision of the newest marker of each of a student's answers, by MatchKey.
-type Markers map[dataplane.AnswerKey]int64
+// Markers has the version of the newest marker of each of a student's answers, by MatchKey.
+type Markers map[dataplane.AnswerKey]Version
 
 // FindMarkers returns the markers among a student's records.
 func FindMarkers(records []dataplane.Event) (markers Markers) {
@@ -96,21 +96,21 @@ func FindMarkers(records []dataplane.Event) (markers Markers) {
 			markers = Markers{}
 		}
 		key := MatchKey(e)
-		if newest, ok := markers[key]; !ok || e.Updated > newest {
-			markers[key] = e.Updated
+		if newest, ok := markers[key]; !ok || VersionOf(e).Compare(newest) > 0 {
+			markers[key] = VersionOf(e)
 		}
 	}
 	return markers
 }
 
-// Withdraws reports whether a record's answer has a newer marker. A marker with an equal revision withdraws nothing, because
+// Withdraws reports whether a record's answer has a newer marker. A marker with an equal version withdraws nothing, because
 // it may stand for another skill of the answer.
 func (m Markers) Withdraws(record *dataplane.Event) bool {
 	if len(m) == 0 {
 		return false
 	}
-	revision, ok := m[MatchKey(record)]
-	return ok && revision > record.Updated
+	version, ok := m[MatchKey(record)]
+	return ok && version.Compare(VersionOf(record)) > 0
 }
 
 // MatchKey identifies an event's answer in any read of a source, which may write an item as 12 or 12.0.

@@ -3,7 +3,7 @@ package decision
 import "cohort/dataplane"
 
 // The states of a stored record. The numbers are stored. A marker is an event that has only the key of an answer, its time and
-// its revision.
+// its Version.
 const (
 	// Visible is the state of every event of a dataset.
 	Visible dataplane.RecordState = iota
@@ -26,7 +26,7 @@ func IsHidden(state dataplane.RecordState) bool { return state >= Hidden }
 
 // NewMarker returns a marker for an event's answer.
 func NewMarker(e *dataplane.Event, state dataplane.RecordState) dataplane.Event {
-	marker := dataplane.Event{Student: e.Student, ID: e.ID, Item: e.Item, Time: e.Time, Updated: e.Updated, State: state}
+	marker := dataplane.Event{Student: e.Student, ID: e.ID, Item: e.Item, Time: e.Time, Updated: e.Updated, File: e.File, State: state}
 	if e.ID == "" {
 		marker.Order = e.Order // part of the key
 	}

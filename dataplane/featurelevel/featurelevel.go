@@ -428,4 +428,7 @@ const (
 	CancelledRollouts = 28
 	// PostponedAdvice makes a postponed job without a schedule name the command that completes it.
 	PostponedAdvice = 28
+	// RepeatedExports lets an overwritten file lose answers, and the later file decide between equal revisions. It also stops a run
+	// whose guessed merges would remove many students.
+	RepeatedExports = 28
 )

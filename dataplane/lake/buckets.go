@@ -44,6 +44,7 @@ const (
 	hasGroups
 	hasEvidence // Options and FirstTry
 	hasState
+	hasFile
 )
 
 // appendEvent encodes an event, except for its student, and appends it to a buffer. item, skill and file are the
@@ -81,6 +82,10 @@ func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, 
 		to[flags] |= hasState
 		to = binary.AppendUvarint(to, uint64(v.State))
 	}
+	if v.File != 0 {
+		to[flags] |= hasFile
+		to = binary.AppendVarint(to, int64(v.File))
+	}
 	return to
 }
 
@@ -99,7 +104,8 @@ type studentKeys struct {
 // bucketSorter sorts events into canonical order, one bucket at a time. It is not safe for concurrent use.
 type bucketSorter struct {
 	events        *Events
-	items, skills []string // names, indexed by number; see Events.names
+	items, skills []string              // names, indexed by number; see Events.names
+	stamps        []dataplane.FileStamp // see Events.fileStamps
 
 	records  []byte     // the current bucket's records
 	text     string     // a lazily made copy of records, from which the events' strings are sliced
@@ -262,6 +268,11 @@ func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
 	}
 	if flags&hasState != 0 {
 		e.State = dataplane.RecordState(r.uvarint())
+	}
+	if flags&hasFile != 0 {
+		e.File = dataplane.FileStamp(r.varint())
+	} else if s.stamps != nil && e.ID != "" {
+		e.File = s.stamps[e.file]
 	}
 }
 

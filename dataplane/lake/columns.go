@@ -9,12 +9,13 @@ import (
 // eventColumns says which optional columns a Parquet file of a dataset has. The column elapsed
 // exists if any event of the dataset has a response time; the others exist if any event of the part has
 // a value for them.
-type eventColumns struct{ elapsed, order, rank, together, groups, options, firstTry, updated, state bool }
+type eventColumns struct{ elapsed, order, rank, together, groups, options, firstTry, updated, state, file bool }
 
 // eventColumnsOf returns the optional columns for whose names has returns true.
 func eventColumnsOf(has func(name string) bool) eventColumns {
 	return eventColumns{
-		has("elapsed"), has("order"), has("rank"), has("together"), has("groups"), has("options"), has("first_try"), has("updated"), has("state"),
+		has("elapsed"), has("order"), has("rank"), has("together"), has("groups"), has("options"), has("first_try"),
+		has("updated"), has("state"), has("file"),
 	}
 }
 
@@ -31,6 +32,7 @@ func (c eventColumns) numbers() (names []string) {
 		{"first_try", c.firstTry},
 		{"updated", c.updated},
 		{"state", c.state},
+		{"file", c.file},
 	} {
 		if f.is {
 			names = append(names, f.name)
@@ -65,8 +67,8 @@ func (c eventColumns) columns() []TableColumn {
 type eventBatch struct {
 	rows int
 
-	student, time, id, item, skill, correct                                   *columnReader
-	elapsed, order, rank, together, groups, options, firstTry, updated, state *columnReader // nil if the file does not have the column
+	student, time, id, item, skill, correct                                         *columnReader
+	elapsed, order, rank, together, groups, options, firstTry, updated, state, file *columnReader // nil if the file lacks the column
 }
 
 func newEventBatch(readers []columnReader) *eventBatch {
@@ -77,7 +79,7 @@ func newEventBatch(readers []columnReader) *eventBatch {
 	return &eventBatch{
 		student: c["student"], time: c["time"], id: c["id"], item: c["item"], skill: c["skill"], correct: c["correct"],
 		elapsed: c["elapsed"], order: c["order"], rank: c["rank"], together: c["together"], groups: c["groups"],
-		options: c["options"], firstTry: c["first_try"], updated: c["updated"], state: c["state"],
+		options: c["options"], firstTry: c["first_try"], updated: c["updated"], state: c["state"], file: c["file"],
 	}
 }
 
@@ -174,6 +176,9 @@ func (b *eventBatch) read(row int, e *dataplane.Event) {
 	}
 	if b.state != nil {
 		e.State = dataplane.RecordState(b.state.int(row))
+	}
+	if b.file != nil {
+		e.File = dataplane.FileStamp(b.file.int(row))
 	}
 }
 

@@ -97,7 +97,7 @@ type partWriter struct {
 
 // newPartWriter returns a writer for the parts of ev. items and skills are the results of ev.names.
 func newPartWriter(ev *Events, items, skills []string) *partWriter {
-	return &partWriter{bucketSorter: bucketSorter{events: ev, items: items, skills: skills}, file: newEventFile()}
+	return &partWriter{bucketSorter: bucketSorter{events: ev, items: items, skills: skills, stamps: ev.fileStamps()}, file: newEventFile()}
 }
 
 // encode returns the Parquet file of part k, or nil if the part has no events. It sets p.Events and p.Bytes, and
@@ -122,7 +122,7 @@ func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 
 // begin starts a part, whose counts go to found.
 func (w *partWriter) begin(found *Found) {
-	w.merger = recordMerger{Found: found, once: w.events.Once, unchanged: w.events.Uncorrected}
+	w.merger = recordMerger{Found: found, once: w.events.Once, unchanged: w.events.Uncorrected, files: w.events.stamped}
 	w.counted = Timeline{}
 }
 
@@ -151,6 +151,7 @@ func (w *partWriter) addSorted(rows []arrivedEvent) {
 		}
 		if !ev.Revises && !ev.storesUpdated && !decision.IsMarker(e.State) {
 			e.Updated = 0
+			e.File = 0
 		}
 		w.file.add(e)
 	}

@@ -86,20 +86,21 @@ func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) 
 	if err != nil {
 		return err
 	}
-	revisions, err := e.findMovesToErased(ctx, records, x.MoveRule)
-	if err != nil || len(revisions) == 0 {
+	versions, err := e.findMovesToErased(ctx, records, x.MoveRule)
+	if err != nil || len(versions) == 0 {
 		return err
 	}
-	changed.Moved -= int64(len(revisions))
+	changed.Moved -= int64(len(versions))
 	isMarked := map[studentAnswer]bool{}
 	changed.Written, err = e.rewriteAll(ctx, records, false, func(record *dataplane.Event) (stays bool) {
 		answer := studentAnswer{record.Student, decision.MatchKey(record)}
-		revision, hasMoved := revisions[answer]
+		version, hasMoved := versions[answer]
 		if !hasMoved {
 			return true
 		}
 		*record = decision.NewMarker(record, decision.Moved)
-		record.Updated = revision
+		record.Updated = version.Updated
+		record.File = version.File
 		stays = decision.KeepsRecords(x.MoveRule) && !isMarked[answer]
 		isMarked[answer] = true
 		return stays
@@ -107,20 +108,22 @@ func (e *Eraser) dropMovesToErased(ctx context.Context, x, changed *Extraction) 
 	return err
 }
 
-// findMovesToErased returns the answers that have moved to an erased student, each with the revision that has moved it.
-func (e *Eraser) findMovesToErased(ctx context.Context, records *Manifest, rule decision.MoveRule) (map[studentAnswer]int64, error) {
+// findMovesToErased returns the answers that have moved to an erased student, each with the version that has moved it.
+func (e *Eraser) findMovesToErased(
+	ctx context.Context, records *Manifest, rule decision.MoveRule,
+) (map[studentAnswer]decision.Version, error) {
 	owners := NewOwners("")
 	defer owners.Close()
 	owners.Rule = rule
 	if _, err := owners.FindStoredMoves(ctx, e.blobs, records); err != nil {
 		return nil, err
 	}
-	revisions := map[studentAnswer]int64{}
+	versions := map[studentAnswer]decision.Version{}
 	hasMoved := owners.newMoveTest()
 	for _, c := range owners.outdated {
 		if hasMoved(c) && e.forgotten.FindMasked(records.Mask, owners.students[c.owner]) != "" {
-			revisions[studentAnswer{owners.students[c.student], c.key}] = c.revision
+			versions[studentAnswer{owners.students[c.student], c.key}] = c.version
 		}
 	}
-	return revisions, nil
+	return versions, nil
 }

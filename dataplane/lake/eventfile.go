@@ -32,7 +32,7 @@ type eventFile struct {
 
 // eventGroup is a row group of an eventFile.
 type eventGroup struct {
-	student, time, id, item, skill, elapsed, order, rank, together, groups, options, firstTry, updated, state dictionaryColumn
+	student, time, id, item, skill, elapsed, order, rank, together, groups, options, firstTry, updated, state, file dictionaryColumn
 
 	correct   []bool
 	unchecked int // number of rows added since the last call to check
@@ -63,14 +63,14 @@ func (g *eventGroup) byName() map[string]*dictionaryColumn {
 	return map[string]*dictionaryColumn{
 		"student": &g.student, "time": &g.time, "id": &g.id, "item": &g.item, "skill": &g.skill,
 		"elapsed": &g.elapsed, "order": &g.order, "rank": &g.rank, "together": &g.together, "groups": &g.groups,
-		"options": &g.options, "first_try": &g.firstTry, "updated": &g.updated, "state": &g.state,
+		"options": &g.options, "first_try": &g.firstTry, "updated": &g.updated, "state": &g.state, "file": &g.file,
 	}
 }
 
 func (g *eventGroup) check(last bool) {
 	for _, c := range []*dictionaryColumn{
 		&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together, &g.groups, &g.options, &g.firstTry,
-		&g.updated, &g.state,
+		&g.updated, &g.state, &g.file,
 	} {
 		c.check(g.unchecked, last)
 	}
@@ -99,6 +99,7 @@ func (f *eventFile) add(e *arrivedEvent) {
 	g.firstTry.setInt(row, int64(boolToBit(e.FirstTry)))
 	g.updated.setInt(row, e.Updated)
 	g.state.setInt(row, int64(e.State))
+	g.file.setInt(row, int64(e.File))
 	g.correct = append(g.correct, e.Correct)
 	g.unchecked++
 	if g.unchecked == checkRows {

@@ -47,6 +47,7 @@ type Events struct {
 	last                      uint32         // number of the student that setStudent got last
 	lastStudent               string         // masked ID of that student
 	files                     int            // number of BeginFile calls
+	stamped                   []stampedFile  // by file number, starting at 1; empty without BeginStampedFile
 	hasElapsed                bool           // at least one event has a response time
 	storesUpdated             bool           // write Event.Updated even without Revises
 	join                      joinedColumns

@@ -15,6 +15,7 @@ type eventsHeader struct {
 	Students, Items, Skills []string
 	Counts                  []uint32 // of each student's events
 	HasElapsed              bool
+	Stamped                 []stampedFile
 }
 
 // Send writes the events for ReceiveEvents on another worker. The format may change with a feature level, so it must not be stored.
@@ -22,7 +23,7 @@ func (e *Events) Send(w io.Writer) error {
 	h := eventsHeader{
 		Once: e.Once, Uncorrected: e.Uncorrected, FoldsCorrections: e.FoldsCorrections, Unplaced: e.Unplaced,
 		UnorderedSubmissions: e.UnorderedSubmissions, Groups: e.Groups, HasElapsed: e.hasElapsed,
-		Revises: e.Revises, CountsAddedSkills: e.CountsAddedSkills,
+		Revises: e.Revises, CountsAddedSkills: e.CountsAddedSkills, Stamped: e.stamped,
 		Students: e.students.All(), Items: e.items.All(), Skills: e.skills.All(),
 	}
 	for _, place := range e.places {
@@ -85,6 +86,7 @@ func (e *Events) setHeader(h eventsHeader) error {
 	e.CountsAddedSkills = h.CountsAddedSkills
 	e.Groups = h.Groups
 	e.hasElapsed = h.HasElapsed
+	e.stamped = h.Stamped
 	numbersIn(&e.items, h.Items)
 	numbersIn(&e.skills, h.Skills)
 	for k := range e.times {

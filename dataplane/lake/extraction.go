@@ -19,6 +19,8 @@ type Plan struct {
 	Rereads bool `json:"rereads,omitempty"`
 	// KeepsMissing is true if a reread keeps the stored answers that the source lacks. Otherwise such answers are an error.
 	KeepsMissing bool `json:"keeps_missing,omitempty"`
+	// Overwrites is true if a reread follows changed files, whose records win whatever their revision. It requires feature level 28.
+	Overwrites bool `json:"overwrites,omitempty"`
 	// Gap is the number of records that expired unread since Base.
 	Gap int64 `json:"gap,omitempty"`
 	// ReadsNothing is true if the extraction only decides the answers of Base again. It requires feature level 27.
@@ -90,7 +92,7 @@ type Extraction struct {
 	// Retained is the number of stored answers that this extraction's reread kept, because the source lacked them.
 	Retained int64 `json:"retained,omitempty"`
 
-	// The remaining fields require feature level 27.
+	// The following fields require feature level 27.
 
 	// MatchesRegrades is the field of join.Export by which an exported file and the attempt log were joined.
 	MatchesRegrades bool `json:"matches_regrades,omitempty"`
@@ -108,6 +110,13 @@ type Extraction struct {
 	Filters []settings.Filter `json:"filters,omitempty"`
 	// PassedFilters has earlier values of Filters; see decision.Hidden.
 	PassedFilters [][]settings.Filter `json:"passed_filters,omitempty"`
+
+	// The remaining fields require feature level 28.
+
+	// StampsFiles is true if the records that this extraction has read have Event.File.
+	StampsFiles bool `json:"stamps_files,omitempty"`
+	// AcceptedMissing counts the answers that overwritten files lacked when a run last accepted that, by their day since 1970.
+	AcceptedMissing map[int64]int64 `json:"accepted_missing,omitempty"`
 }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a

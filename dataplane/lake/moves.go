@@ -19,6 +19,11 @@ type Moves struct {
 	Refused int64
 	// Reused counts the IDs whose answers have different times, under decision.MoveRows. All of these answers stay.
 	Reused int64
+	// Tied counts the answers that stay beside another answer with the same ID, time and revision. Under decision.MoveAccounts, the
+	// two must come from different files.
+	Tied int64
+	// Students counts the students who have an answer before the moves.
+	Students int64
 }
 
 var _ decision.Moves = Moves{}

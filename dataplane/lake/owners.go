@@ -29,23 +29,25 @@ type Owners struct {
 
 	outdated   []outdatedClaim
 	reused     int64           // see Moves.Reused
+	tied       int64           // see Moves.Tied
 	isShared   bool            // different answers of different students have one ID
 	soleOwners map[uint64]bool // up to two students who have an ID that no other student has
 }
 
 // claim is a student's answer or marker with an ID.
 type claim struct {
-	id, item      string
-	student       uint64 // index in Owners.students
-	time, updated int64
-	state         dataplane.RecordState
+	id, item string
+	student  uint64 // index in Owners.students
+	time     int64
+	version  decision.Version
+	state    dataplane.RecordState
 }
 
 // outdatedClaim is an answer for whose ID and time another answer has a newer record.
 type outdatedClaim struct {
 	key            dataplane.AnswerKey
-	student, owner uint64 // the owner has the newest record
-	revision       int64  // of the newest record
+	student, owner uint64           // the owner has the newest record
+	version        decision.Version // of the newest record
 	isHidden       bool
 }
 
@@ -89,6 +91,7 @@ func (o *Owners) addClaim(student uint64, e *dataplane.Event) error {
 	b.tail = binary.AppendUvarint(b.tail, student)
 	b.tail = binary.AppendVarint(b.tail, e.Time)
 	b.tail = binary.AppendVarint(b.tail, e.Updated)
+	b.tail = binary.AppendVarint(b.tail, int64(e.File))
 	b.tail = binary.AppendUvarint(b.tail, uint64(e.State))
 	return b.flush(o.spill, bucketBlock)
 }
@@ -102,7 +105,8 @@ func decodeClaims(records []byte) (claims []claim) {
 		c.item = slice(r.span())
 		c.student = r.uvarint()
 		c.time = r.varint()
-		c.updated = r.varint()
+		c.version.Updated = r.varint()
+		c.version.File = dataplane.FileStamp(r.varint())
 		c.state = dataplane.RecordState(r.uvarint())
 		claims = append(claims, c)
 	}
@@ -118,7 +122,8 @@ func (o *Owners) FindMoves() (Moves, error) {
 		}
 		o.compareClaims(decodeClaims(records))
 	}
-	moves := Moves{From: map[string][]string{}, Keys: map[string][]dataplane.AnswerKey{}}
+	moves := Moves{From: map[string][]string{}, Keys: map[string][]dataplane.AnswerKey{}, Tied: o.tied}
+	moves.Students = o.countStudents()
 	if o.Rule == decision.MoveRows {
 		moves.Reused = o.reused
 	}
@@ -138,6 +143,14 @@ func (o *Owners) FindMoves() (Moves, error) {
 	}
 	moves.sortLists()
 	return moves, nil
+}
+
+// countStudents counts the students who have an answer before the moves.
+func (o *Owners) countStudents() (students int64) {
+	for _, answers := range o.answers {
+		students += min(answers, 1)
+	}
+	return students
 }
 
 // FindStoredMoves adds all students of a dataset with revisions, and returns the result of FindMoves.
@@ -186,7 +199,7 @@ func (o *Owners) compareClaims(claims []claim) {
 		if order := strings.Compare(a.id, b.id); order != 0 {
 			return order
 		}
-		return cmp.Or(cmp.Compare(a.time, b.time), cmp.Compare(b.updated, a.updated), cmp.Compare(a.student, b.student))
+		return cmp.Or(cmp.Compare(a.time, b.time), b.version.Compare(a.version), cmp.Compare(a.student, b.student))
 	})
 	for len(claims) > 0 {
 		end := 1
@@ -214,18 +227,30 @@ func (o *Owners) compareID(claims []claim) {
 		o.reused++
 	}
 	newest := first
-	for _, c := range claims {
-		if c.time != newest.time {
+	for _, c := range claims[1:] {
+		switch {
+		case c.time != newest.time:
 			newest = c
+		case decision.IsMarker(c.state):
+		case o.isOutdated(c, newest):
+			key := dataplane.AnswerKey{ID: strings.Clone(c.id), Item: strings.Clone(c.item)}
+			o.outdated = append(o.outdated, outdatedClaim{
+				key: key, student: c.student, owner: newest.student, version: newest.version, isHidden: decision.IsHidden(c.state),
+			})
+		case c.state == decision.Visible && newest.state == decision.Visible:
+			mayBeTeam := o.Rule != decision.MoveRows && c.version.File == newest.version.File
+			o.tied += int64(boolToBit(!mayBeTeam))
 		}
-		if c.updated == newest.updated || decision.IsMarker(c.state) {
-			continue
-		}
-		key := dataplane.AnswerKey{ID: strings.Clone(c.id), Item: strings.Clone(c.item)}
-		o.outdated = append(o.outdated, outdatedClaim{
-			key: key, student: c.student, owner: newest.student, revision: newest.updated, isHidden: decision.IsHidden(c.state),
-		})
 	}
+}
+
+// isOutdated reports whether a claim is older than the newest claim to its ID and time. The order of files counts only if the job
+// declares unique IDs, because a team's rows may lie in several files.
+func (o *Owners) isOutdated(c, newest claim) bool {
+	if o.Rule == decision.MoveRows {
+		return newest.version.Compare(c.version) > 0
+	}
+	return newest.version.Updated > c.version.Updated
 }
 
 // hasSeveralTimes reports whether the answers among some claims have different times.

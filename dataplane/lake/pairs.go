@@ -56,8 +56,8 @@ type studentReader struct {
 func newStudentReader(e *Events) *studentReader {
 	items, skills := e.names()
 	return &studentReader{
-		bucketSorter: bucketSorter{events: e, items: items, skills: skills},
-		merger:       recordMerger{Found: &Found{}, once: e.Once, unchanged: e.Uncorrected},
+		bucketSorter: bucketSorter{events: e, items: items, skills: skills, stamps: e.fileStamps()},
+		merger:       recordMerger{Found: &Found{}, once: e.Once, unchanged: e.Uncorrected, files: e.stamped},
 	}
 }
 

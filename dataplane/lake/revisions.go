@@ -23,6 +23,7 @@ type RevisionCounts struct {
 	Immediate int64
 	// Retried counts the answers whose newest revision has another outcome and a later time, as a second try has.
 	Retried int64
+	Ties    TieCounts
 }
 
 func (c *RevisionCounts) add(o RevisionCounts) {
@@ -32,6 +33,27 @@ func (c *RevisionCounts) add(o RevisionCounts) {
 	c.Narrowed += o.Narrowed
 	c.Immediate += o.Immediate
 	c.Retried += o.Retried
+	c.Ties.StaleSkills += o.Ties.StaleSkills
+	c.Ties.Unordered += o.Ties.Unordered
+}
+
+// AddReplaced counts an answer whose records a reread has replaced. Neither list may be empty.
+func (c *RevisionCounts) AddReplaced(before, now []dataplane.Event) {
+	skillsOf := func(records []dataplane.Event) (skills []string) {
+		for k := range records {
+			skills = append(skills, value.WithoutDecimals(records[k].Skill))
+		}
+		slices.Sort(skills)
+		return slices.Compact(skills)
+	}
+	c.Retried += int64(boolToBit(isSecondTry(&before[0], &now[0])))
+	if before[0].Correct != now[0].Correct || !slices.Equal(skillsOf(before), skillsOf(now)) {
+		c.Changed++
+	}
+}
+
+func isSecondTry(before, now *dataplane.Event) bool {
+	return now.Correct != before.Correct && now.Time > before.Time
 }
 
 // keepNewestRevisions implements Events.Revises for a student's events, which must be in canonical order. The result is in that
@@ -96,9 +118,11 @@ func (m *recordMerger) reviseWithMarkers(events []arrivedEvent) []arrivedEvent {
 	if len(records) == 0 {
 		return append(records, mergeMarkers(markers))
 	}
+	isUnordered := slices.ContainsFunc(markers, func(e arrivedEvent) bool { return isUnorderedExclusion(&e, records) })
 	records = m.reviseAnswer(records)
-	markers = slices.DeleteFunc(markers, func(e arrivedEvent) bool { return e.Updated <= records[0].Updated })
+	markers = slices.DeleteFunc(markers, func(e arrivedEvent) bool { return !withdrawsRevision(&e, records) })
 	if len(markers) == 0 {
+		m.Revisions.Ties.Unordered += int64(boolToBit(isUnordered))
 		return records
 	}
 	marker := mergeMarkers(markers)
@@ -109,11 +133,13 @@ func (m *recordMerger) reviseWithMarkers(events []arrivedEvent) []arrivedEvent {
 	return append(records, marker)
 }
 
-// mergeMarkers returns the first of an answer's markers, with the highest revision and state of all.
+// mergeMarkers returns the first of an answer's markers, with the highest version and state of all.
 func mergeMarkers(markers []arrivedEvent) arrivedEvent {
 	merged := markers[0]
 	for k := range markers {
-		merged.Updated = max(merged.Updated, markers[k].Updated)
+		newest := decision.VersionOf(&merged.Event).Newer(decision.VersionOf(&markers[k].Event))
+		merged.Updated = newest.Updated
+		merged.File = newest.File
 		merged.State = max(merged.State, markers[k].State)
 	}
 	return merged
@@ -124,14 +150,16 @@ func mergeMarkers(markers []arrivedEvent) arrivedEvent {
 func (m *recordMerger) reviseAnswer(records []arrivedEvent) []arrivedEvent {
 	time, order := records[0].Time, records[0].Order
 	slices.SortFunc(records, func(a, b arrivedEvent) int {
-		return cmp.Or(
-			cmp.Compare(b.Updated, a.Updated), cmp.Compare(a.Skill, b.Skill), cmp.Compare(a.State, b.State), cmp.Compare(b.arrival, a.arrival),
-		)
+		if order := cmp.Or(cmp.Compare(b.Updated, a.Updated), cmp.Compare(a.Skill, b.Skill), cmp.Compare(a.State, b.State)); order != 0 {
+			return order
+		}
+		return m.compareReads(&b, &a)
 	})
 	newest, older := cutRevision(records)
 	if len(older) > 0 {
 		m.countChange(newest, older)
 	}
+	m.joinFiles(newest)
 	newest = slices.CompactFunc(newest, func(a, b arrivedEvent) bool { return a.Skill == b.Skill })
 	for k := range newest {
 		newest[k].Time = time
@@ -160,7 +188,7 @@ func (m *recordMerger) countChange(newest, older []arrivedEvent) {
 	for len(rest) > 0 && !slices.ContainsFunc(before, isStored) {
 		before, rest = cutRevision(rest)
 	}
-	if newest[0].Correct != before[0].Correct && newest[0].Time > before[0].Time {
+	if isSecondTry(&before[0].Event, &newest[0].Event) {
 		m.Revisions.Retried++
 	}
 	skills, oldSkills := skillsOf(newest), skillsOf(before)

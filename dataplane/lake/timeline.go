@@ -155,6 +155,7 @@ type recordMerger struct {
 	*Found
 	once      bool // keep only the first record
 	unchanged bool // do not correct outcomes; see Events.Uncorrected
+	files     []stampedFile
 
 	sole    soleFilter
 	updates []int64 // the sorted values of Event.Updated; see keepNewestRevisions

@@ -77,6 +77,8 @@ type FileSource interface {
 	PlanAgain(ctx context.Context, last json.RawMessage) (json.RawMessage, error)
 	// LacksFiles reports whether a file is gone that was first read after the plan since, up to the plan last. since may be nil.
 	LacksFiles(ctx context.Context, since, last json.RawMessage) (bool, error)
+	// ChangedFiles returns a function that reports whether a file of a plan is new or has changed since the plan last.
+	ChangedFiles(last, plan json.RawMessage) (func(name string) bool, error)
 }
 
 // Cluster has the parts of the cluster that a source may read from.

@@ -41,27 +41,30 @@ type Mapper struct {
 	OptionalDetails bool
 	// KeepsRecords selects the rules of feature level 27 for data.columns.updated; see Reader.Mark and decision.ScaleRevision.
 	KeepsRecords bool
+	// StampsFiles selects the rules of feature level 28 for markers; see decision.NoFile.
+	StampsFiles bool
 	// HidesFiltered converts the rows that a filter excludes to hidden events, instead of dropping them. See HiddenByOtherColumn.
 	HidesFiltered bool
 
-	names      [schema.NumFields]string // column names; empty for unmapped fields
-	builtIns   [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
-	c          settings.Columns
-	mask       *mask.Masker
-	bounds     Bounds
-	zone       *time.Location                      // used for times without a zone
-	event      dataplane.Event                     // event of the last row
-	isExcluded bool                                // the job excludes the last row; see exclude
-	skills     []string                            // skills of the last row
-	kinds      [schema.NumFields]literal.ByteKinds // kinds of bytes in the last row's raw values
-	markers    schema.Values                       // missing-value markers in the last row
-	digits     bool                                // the current rows contain only digits; see expectDigits
-	groups     groupCells
-	details    Details                // of the current row
-	hasDetail  [schema.NumFields]bool // the field has had a value; see EmptyDetails
-	scores     scoreRange
-	skillNames map[string]*skillName // keyed by the value.ID of the skill; see SkillNames
-	unskilled  []string              // markers such as NA that were read as a missing skill; see ExplainUnskilled
+	names           [schema.NumFields]string // column names; empty for unmapped fields
+	builtIns        [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
+	c               settings.Columns
+	mask            *mask.Masker
+	bounds          Bounds
+	zone            *time.Location                      // used for times without a zone
+	event           dataplane.Event                     // event of the last row
+	isExcluded      bool                                // the job excludes the last row; see exclude
+	isSkillExcluded bool                                // a filter on the skill is the cause of isExcluded
+	skills          []string                            // skills of the last row
+	kinds           [schema.NumFields]literal.ByteKinds // kinds of bytes in the last row's raw values
+	markers         schema.Values                       // missing-value markers in the last row
+	digits          bool                                // the current rows contain only digits; see expectDigits
+	groups          groupCells
+	details         Details                // of the current row
+	hasDetail       [schema.NumFields]bool // the field has had a value; see EmptyDetails
+	scores          scoreRange
+	skillNames      map[string]*skillName // keyed by the value.ID of the skill; see SkillNames
+	unskilled       []string              // markers such as NA that were read as a missing skill; see ExplainUnskilled
 
 	filters   []rowFilter
 	voided    *voidedStatements  // nil if no statement is voided
@@ -190,6 +193,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	e = &m.event
 	m.event = dataplane.Event{}
 	m.isExcluded = false
+	m.isSkillExcluded = false
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil
@@ -291,6 +295,7 @@ func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.
 	}
 	if m.filters != nil {
 		dropReason = m.excludeByFilter(m.filterSkills())
+		m.isSkillExcluded = dropReason != ""
 	}
 	if dropReason == "" && len(m.skills) == 0 {
 		m.noteUnskilled()

@@ -35,6 +35,9 @@ func (r *Reader) markExcluded(v *schema.Values) error {
 	if !ok {
 		return nil
 	}
+	if r.StampsFiles && r.isSkillExcluded {
+		marker.File = decision.NoFile
+	}
 	return r.Mark(marker)
 }
 

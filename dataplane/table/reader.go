@@ -19,6 +19,8 @@ type Reader struct {
 	// BeginFile, if set, is called before the rows of each file that keeps its rows in the order in which they were
 	// written. It is not called for sources whose rows have no known order.
 	BeginFile func()
+	// Files, if set, is told about each file instead of BeginFile.
+	Files FileStamper
 	// Placed, if set, is called instead of Emit with each event and its location in the source. It must not modify or
 	// retain the event.
 	Placed func(e *dataplane.Event, at func() string) error
@@ -52,6 +54,9 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 		return r.visit(v)
 	}
 	e, dropReason, fault := r.Event(v)
+	if r.Files != nil {
+		r.noteRow(v, dropReason == "" && fault == nil)
+	}
 	switch {
 	case r.scanErr != nil:
 		return r.scanErr
@@ -104,9 +109,11 @@ func (r *Reader) SkipRow(reason string, at func() string) {
 	r.Stats.countDropped(reason, at)
 }
 
-func (r *Reader) beginFile() {
+func (r *Reader) beginFile(name string) {
 	r.surveyFile()
-	if r.BeginFile != nil {
+	if r.Files != nil {
+		r.Files.BeginStampedFile(name)
+	} else if r.BeginFile != nil {
 		r.BeginFile()
 	}
 }

@@ -67,6 +67,28 @@ func (l *Source) LacksFiles(ctx context.Context, since, last json.RawMessage) (b
 	return false, nil
 }
 
+// ChangedFiles implements source.FileSource. A member of an archive has changed if the archive has.
+func (*Source) ChangedFiles(last, plan json.RawMessage) (func(name string) bool, error) {
+	before, err := parseLakePlan(last)
+	if err != nil {
+		return nil, err
+	}
+	now, err := parseLakePlan(plan)
+	if err != nil {
+		return nil, err
+	}
+	old, current := before.known(), now.known()
+	return func(name string) bool {
+		for ; name != "." && name != "/"; name = path.Dir(name) {
+			if digest, ok := current.get(name); ok {
+				oldDigest, _ := old.get(name)
+				return digest != oldDigest
+			}
+		}
+		return false
+	}, nil
+}
+
 // deletedFiles returns the files that a plan or its predecessors have read, and that the store no longer has.
 func (l *Source) deletedFiles(ctx context.Context, plan json.RawMessage) (dirs, error) {
 	p, err := parseLakePlan(plan)

@@ -46,7 +46,6 @@ const (
 	pgConnectTime = 10 * time.Second // connection timeout for each address of the server
 	pgBatch       = 20_000           // default number of rows in a key range
 	pgMaxRanges   = 2_000            // maximum ranges per plan; with more rows, the ranges get longer
-	pgKey         = "id"             // default name of the key column
 )
 
 // Open checks the settings and resolves the URL. Only Plan and Read connect to the server.
@@ -61,7 +60,7 @@ func Open(_ context.Context, s settings.Postgres) (*Source, error) {
 		s.Batch = pgBatch
 	}
 	if s.Key == "" {
-		s.Key = pgKey
+		s.Key = settings.DefaultPostgresKey
 	}
 	if s.Mode != "" && s.Mode != settings.PostgresFull {
 		return nil, &dataplane.InputError{File: "source.postgres.mode", Text: fmt.Sprintf("%q is unknown to this worker", s.Mode)}
