@@ -14,7 +14,7 @@ import (
 // afterwards, from these records and the source's.
 type carryRules struct {
 	hasRevisions   bool // see lake.Events.Revises
-	mayHaveExpired bool // see lake.Plan.KeepsMissing; otherwise the source's records win, whatever their revision
+	mayHaveExpired bool // see lake.Plan.KeepsMissing and storedMayWin
 	isTable        bool // the source has exactly the current form of each row
 	keepsRecords   bool // below feature level 27, only visible records are kept
 	bounds         table.Bounds
@@ -24,6 +24,11 @@ type carryRules struct {
 
 // answerRecords has a student's events with one decision.MatchKey.
 type answerRecords struct{ records, markers []dataplane.Event }
+
+// isOverwritten reports whether an overwritten file has one of the source's events.
+func (a answerRecords) isOverwritten() bool {
+	return slices.ContainsFunc(a.records, isOverwritten) || slices.ContainsFunc(a.markers, isOverwritten)
+}
 
 // carried has the stored events of an answer that remain.
 type carried struct {
@@ -46,12 +51,21 @@ func (r carryRules) carryStudent(stored, source []dataplane.Event, counts *carri
 		}
 		c = carried{backed: r.inScope(c.backed), expired: r.inScope(c.expired), markers: r.inScope(c.markers)}
 		counts.add(c, now[key])
+		if r.isTable || now[key].isOverwritten() {
+			counts.addReplaced(before[key], now[key])
+		}
 		kept = append(kept, slices.Concat(c.backed, c.expired, c.markers)...)
 	}
 	if counts.expired > expiredBefore && len(source) == 0 {
 		counts.vanished++
 	}
 	return kept
+}
+
+// storedMayWin reports whether a stored event that is newer than the source's events of its answer may come from an expired file.
+// Otherwise the source's events win, whatever their revision.
+func (r carryRules) storedMayWin(source answerRecords) bool {
+	return r.mayHaveExpired && !source.isOverwritten()
 }
 
 // carryAnswer compares the stored events of an answer with the source's.
@@ -70,10 +84,15 @@ func (r carryRules) carryAnswer(stored, source answerRecords) (c carried) {
 	switch {
 	case r.isTable:
 		return r.carryRow(c, stored.records, source)
+	case len(source.records) == 0 && source.isOverwritten(): // the job excludes the answer's new form
+		c.markers = append(c.markers, decision.NewMarker(&first, decision.Withdrawn))
 	case len(source.records) == 0:
 		c.expired = stored.records
+		if r.movedRows[rowKeyOf(&first)] {
+			makeOldest(c.expired) // the overwritten file's record takes the answer, whatever its revision
+		}
 	case r.hasRevisions && first.ID != "":
-		return r.carryRevision(c, stored.records, source.records)
+		return r.carryRevision(c, stored.records, source)
 	default:
 		c.backed = r.hideFiltered(stored.records, source.records)
 	}
@@ -87,7 +106,7 @@ func (r carryRules) carryMarkers(markers []dataplane.Event, source answerRecords
 			return slices.ContainsFunc(source.records, isVisible)
 		}
 		hasAnswer := len(source.records)+len(source.markers) > 0
-		isReplaced := !r.mayHaveExpired && hasAnswer
+		isReplaced := !r.storedMayWin(source) && hasAnswer
 		return marker.State != decision.Moved && (isReplaced || !r.hasRevisions)
 	})
 }
@@ -108,28 +127,44 @@ func (r carryRules) carryRow(c carried, stored []dataplane.Event, source answerR
 }
 
 // carryRevision completes c for an answer with revisions, of which the source has some records.
-func (r carryRules) carryRevision(c carried, stored, source []dataplane.Event) carried {
+func (r carryRules) carryRevision(c carried, stored []dataplane.Event, source answerRecords) carried {
 	revision := stored[0].Updated
-	newest := newestRevision(source)
-	if r.mayHaveExpired && revision > newest[0].Updated {
+	newest := newestRevision(source.records)
+	mayWin := r.storedMayWin(source)
+	if mayWin && decision.VersionOf(&stored[0]).Compare(newestVersion(newest)) > 0 {
 		c.expired = stored
 		return c
 	}
 	if revision == newest[0].Updated || revision == lake.OldestRevision {
 		c.backed = r.hideFiltered(stored, newest)
 	}
-	if r.mayHaveExpired && revision == newest[0].Updated {
+	if mayWin && revision == newest[0].Updated {
 		c.expired = r.expiredSkills(stored, newest)
 	}
 	switch {
 	case len(c.backed)+len(c.expired) > 0:
 	case r.keepsRecords && revision < newest[0].Updated && !slices.ContainsFunc(newest, isVisible):
 		c.backed = stored // the source's marker withdraws it, as in an increment
-	case r.mayHaveExpired && hasEarliestTime(stored[0], source):
+	case mayWin && hasEarliestTime(stored[0], source.records):
 		c.expired = []dataplane.Event{stored[0]}
-		c.expired[0].Updated = lake.OldestRevision // only the time counts
+		makeOldest(c.expired) // only the time counts
 	}
 	return c
+}
+
+func makeOldest(records []dataplane.Event) {
+	for k := range records {
+		records[k].Updated = lake.OldestRevision
+		records[k].File = 0
+	}
+}
+
+func newestVersion(records []dataplane.Event) decision.Version {
+	newest := decision.VersionOf(&records[0])
+	for k := range records {
+		newest = newest.Newer(decision.VersionOf(&records[k]))
+	}
+	return newest
 }
 
 // newestRevision returns the records with the highest revision.
@@ -210,11 +245,27 @@ func (counts *carriedOver) add(c carried, source answerRecords) {
 	counts.hasOmitted = counts.hasOmitted || hasHidden || len(c.markers) > 0
 	if len(source.records) > 0 && shown == 0 { // a reproduction would read these records without the stored events
 		sourceMarkers := decision.FindMarkers(source.markers)
-		revives := slices.ContainsFunc(newestRevision(source.records), func(e dataplane.Event) bool {
-			return isVisible(e) && !sourceMarkers.Withdraws(&e) && (markers.Withdraws(&e) || len(c.expired) > 0)
+		newest := newestVersion(source.records)
+		revives := slices.ContainsFunc(source.records, func(e dataplane.Event) bool {
+			isNewest := decision.VersionOf(&e).Compare(newest) == 0
+			return isNewest && isVisible(e) && !sourceMarkers.Withdraws(&e) && (markers.Withdraws(&e) || len(c.expired) > 0)
 		})
 		counts.hasExpiredOmitted = counts.hasExpiredOmitted || revives
 	}
+}
+
+// addReplaced counts how the source's current form of an answer differs from its stored form.
+func (counts *carriedOver) addReplaced(stored, source answerRecords) {
+	isInvisible := func(e dataplane.Event) bool { return !isVisible(e) }
+	before := slices.DeleteFunc(slices.Clone(stored.records), isInvisible)
+	now := slices.DeleteFunc(slices.Clone(source.records), isInvisible)
+	if len(before) == 0 || len(now) == 0 {
+		return
+	}
+	if _, isIdentified := before[0].AnswerKey(); isIdentified {
+		counts.revisions.AddReplaced(before, now)
+	}
+	counts.repeated += int64(min(len(before), len(now)))
 }
 
 // groupByAnswer groups a student's events. keys has the order in which the answers occur.

@@ -85,6 +85,7 @@ func chooseFormat(q request, earlier, recorded *lake.Extraction) lake.Extraction
 		f.RevisedBy = recorded.RevisedBy
 		f.MoveRule = recorded.MoveRule
 		f.MatchesRegrades = recorded.MatchesRegrades
+		f.StampsFiles = recorded.StampsFiles
 		return f
 	}
 	readsOnlyAttempts := q.settings.Source.Kind == settings.Attempts && !hasHistory(q.settings.Source, q.a)
@@ -94,6 +95,7 @@ func chooseFormat(q request, earlier, recorded *lake.Extraction) lake.Extraction
 	}
 	f.MatchesRegrades = f.JoinsByIdentity && q.levels.matchedAttempts
 	f.MoveRule = moveRuleOf(columns, q.levels)
+	f.StampsFiles = q.levels.repeatedExports && f.RevisedBy != "" && !hasHistory(q.settings.Source, q.a)
 	keepsExpired := earlier != nil && !readsCleaned(q.a) && q.settings.Source.KeepsExpiredAnswers()
 	f.DerivesConstants = decision.KeepsRecords(f.MoveRule) && keepsExpired && overridesStoredDetails(earlier, columns)
 	return f

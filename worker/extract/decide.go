@@ -40,6 +40,7 @@ func decideAnswers(ctx context.Context, c *config, rows *reading) (answers, erro
 	}
 	if !records.Revises && !rows.carried.hasOmitted && !c.format.DerivesConstants {
 		a := answers{events: records}
+		a.revisionFindings.events = int64(records.Len())
 		if rows.history != nil {
 			a.revisionFindings = rows.history.findings
 		}

@@ -57,7 +57,7 @@ func extractDataset(ctx context.Context, q request) (r wire.TaskResult, err erro
 	if err != nil {
 		return r, err
 	}
-	defer rows.records.Close()
+	defer rows.close()
 	defer func() { noteRowSecurity(rows.rowSecurity, &r, &err) }()
 	if err := rows.readAll(ctx); err != nil {
 		return reuseStored(ctx, c, err)
@@ -67,6 +67,7 @@ func extractDataset(ctx context.Context, q request) (r wire.TaskResult, err erro
 		return r, err
 	}
 	defer answers.close()
+	answers.addCarried(rows.carried)
 	if answers.isEmpty() {
 		return refuseOrSkipEmpty(c, rows)
 	}

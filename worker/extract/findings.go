@@ -2,6 +2,7 @@ package extract
 
 import (
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/decision"
@@ -18,6 +19,7 @@ const (
 
 	keepSkillsAdvice = "If the source has one row per skill, remove data.columns.updated to keep all skills, or name a column " +
 		"that is equal in all rows of an answer"
+	tieAdvice     = "Set data.columns.updated to a column that rises with every change of a row, such as the export's date"
 	declareAdvice = "Set data.columns.id_unique to true if the ID is a row's primary key, or to false if teams or quizzes share an ID"
 )
 
@@ -30,10 +32,18 @@ type revisionFindings struct {
 	omitted    decision.Omitted
 	vacated    int64 // see lake.Revised
 	events     int64 // that the run has read
+	repeated   int64 // events of a reread that were stored before
 }
 
 // changed returns the number of answers that have other skills, another outcome, another item or another student.
 func (f revisionFindings) changed() int64 { return f.Changed + f.newlyMoved }
+
+// addCarried adds what a reread has found when it compared the source with the stored records.
+func (f *revisionFindings) addCarried(c carriedOver) {
+	f.Changed += c.revisions.Changed
+	f.Retried += c.revisions.Retried
+	f.repeated = c.repeated + c.expired
+}
 
 // replacedEvents describes the events that newer records have replaced.
 func (f revisionFindings) replacedEvents() []wire.LeftOut {
@@ -59,7 +69,8 @@ func (f revisionFindings) warnings(c settings.Columns) (all []string) {
 		all = append(all, fmt.Sprintf("in %d answers, a record replaced the skills of the student's record just before it. %s",
 			f.Immediate, keepSkillsAdvice))
 	}
-	if quality.IsMany(f.Retried, f.events) {
+	news := f.events - f.Replaced - f.repeated + f.Changed // a snapshot's unchanged rows must not dilute the second tries
+	if quality.IsMany(f.Retried, news) {
 		all = append(all, fmt.Sprintf("in %d answers, a newer record has both a later time and another outcome, as a second try has. "+
 			"It replaces the first try. To keep every try, set data.columns.id to '%s'. "+
 			"That edit cannot keep stored answers that the source no longer has",
@@ -68,7 +79,28 @@ func (f revisionFindings) warnings(c settings.Columns) (all []string) {
 	if f.rule == decision.MoveIfUnique {
 		return append(all, f.warnOfGuessedMoves()...)
 	}
-	return append(all, warnOfMoves(f.rule, f.moves)...)
+	return slices.Concat(all, warnOfMoves(f.rule, f.moves), f.warnOfTies())
+}
+
+// warnOfTies returns the warnings about records that differ, although their revisions are equal.
+func (f revisionFindings) warnOfTies() (all []string) {
+	if n := f.Ties.StaleSkills; n > 0 {
+		all = append(all, fmt.Sprintf("%d answers have records with the same revision, but other skills. The dataset keeps all skills, "+
+			"because one answer's rows may arrive separately. If questions were retagged, the former skills remain. %s", n, tieAdvice))
+	}
+	if n := f.Ties.Unordered; n > 0 {
+		all = append(all, fmt.Sprintf("%d answers have a record with the same revision that the job excludes or that has another outcome, "+
+			"and cohort cannot tell which record is later. The answers stay in the dataset. %s", n, tieAdvice))
+	}
+	if f.moves.Tied == 0 {
+		return all
+	}
+	advice := tieAdvice
+	if f.rule != decision.MoveRows {
+		advice = declareAdvice + ". If answers have moved, data.columns.updated should rise too, as the export's date does"
+	}
+	return append(all, fmt.Sprintf("%d answers have another record with the same ID, time and revision, but another student or item. "+
+		"The dataset keeps both. %s", f.moves.Tied, advice))
 }
 
 // warnOfMoves returns the warnings about answers that share an ID.

@@ -84,7 +84,7 @@ func (r *reading) readExport(ctx context.Context, to *lake.Events) error {
 		return to.Add(e)
 	}
 	if to.Revises {
-		file.Mark = markIdentified(to)
+		file.Mark = markIdentified(to.Add)
 	}
 	if readsCleaned(r.c.a) {
 		return r.readCleanedExport(ctx)

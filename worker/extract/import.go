@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/decision"
+	"cohort/dataplane/lake"
 	"cohort/dataplane/table/schema"
 	"cohort/worker/task"
 )
@@ -55,6 +56,11 @@ func importFile(ctx context.Context, in input, at int64) (r wire.TaskResult, fil
 	}
 	if err := refuseLostSkills(findings.Narrowed, findings.events, "remove the older rows from the file"); err != nil {
 		return r, nil, err
+	}
+	if in.levels.repeatedExports {
+		if err := refuseGuessedMerges(findings, lake.Moves{}); err != nil {
+			return r, nil, err
+		}
 	}
 	rows := file.reader.Stats.Rows
 	in.env.Progress(wire.Progress{Message: "writing the dataset", Done: rows, Total: rows})

@@ -73,7 +73,7 @@ func (f *importedFile) collect(ctx context.Context, isSecondPass bool) error {
 		}
 	}
 	if f.records.Revises {
-		f.reader.Mark = markIdentified(f.records)
+		f.reader.Mark = markIdentified(f.records.Add)
 	}
 	if err := in.scanUpload(ctx, f.reader); err != nil {
 		return err

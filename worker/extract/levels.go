@@ -12,7 +12,7 @@ type levels struct {
 	safeguards, studentProgress, studentSites, keptAnswers bool
 	changingTables, lateFilters, mappedDetails             bool
 	revisions, recordedGaps, uniformSources                bool
-	storedRecords, matchedAttempts                         bool
+	storedRecords, matchedAttempts, repeatedExports        bool
 	// These fields follow the version of the stage, which a comparison of reading rules lowers.
 	fileOrder, checkedExports, checkedGuesses, joinedAnswers, stageRevisions bool
 
@@ -34,6 +34,7 @@ func levelsOf(a wire.Assignment) levels {
 		uniformSources:  a.Level >= featurelevel.UniformSources,
 		storedRecords:   a.Level >= featurelevel.StoredRecords,
 		matchedAttempts: a.Level >= featurelevel.MatchedAttempts,
+		repeatedExports: a.Level >= featurelevel.RepeatedExports,
 		fileOrder:       code >= featurelevel.FileOrder,
 		checkedExports:  code >= featurelevel.CheckedExports,
 		checkedGuesses:  code >= featurelevel.CheckedGuesses,

@@ -127,10 +127,14 @@ func (x planner) planReread(ctx context.Context, p *lake.Plan, last json.RawMess
 
 // planAfterRefusal plans a reread of a source that cannot continue its last plan. Replaced files need no permission.
 func (x planner) planAfterRefusal(ctx context.Context, p *lake.Plan, last json.RawMessage, refusal dataplane.InputError) error {
-	if err := x.planReread(ctx, p, last); err != nil || x.source.AcceptGap {
+	if err := x.planReread(ctx, p, last); err != nil {
 		return err
 	}
 	files, ok := x.src.(source.FileSource)
+	p.Overwrites = ok && x.levels.repeatedExports
+	if x.source.AcceptGap {
+		return nil
+	}
 	if !ok {
 		refusal.Text += ". " + acceptGapAdvice
 		return &refusal
@@ -142,8 +146,9 @@ func (x planner) planAfterRefusal(ctx context.Context, p *lake.Plan, last json.R
 	if validated != "" && !lacksFile {
 		p.Base = validated // all later files can be read again, so nothing of a broken file needs to remain
 	}
-	// If no file has expired, a missing answer was removed from its file, and only the user knows whether that was intended.
-	p.KeepsMissing, err = files.LacksFiles(ctx, nil, last)
+	if !p.Overwrites { // below feature level 28, answers may be missing only if a file has expired
+		p.KeepsMissing, err = files.LacksFiles(ctx, nil, last)
+	}
 	return err
 }
 

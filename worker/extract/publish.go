@@ -25,6 +25,12 @@ type outcome struct {
 // publishOutcome checks the dataset, stores the rejected rows and the extraction's manifest, and returns the task's result.
 func publishOutcome(ctx context.Context, c *config, o outcome) (r wire.TaskResult, err error) {
 	e := describeExtraction(c, o)
+	if e.AcceptedMissing, err = checkOverwrite(ctx, c, o); err != nil {
+		return r, err
+	}
+	if err := checkGuessedMerges(ctx, c, o.decided.revisionFindings); err != nil {
+		return r, err
+	}
 	warnings, err := checkOutcome(ctx, c, o, e)
 	if err != nil {
 		return r, err
@@ -83,7 +89,7 @@ func checkOutcome(ctx context.Context, c *config, o outcome, e *lake.Extraction)
 	return slices.Concat(
 		p.checkPlausibility(rows.mapped(), o.dataset), warnOfRowSelection(c, rows), warnOfTombstones(e.Dropped), warnOfOverlap(c, rows.history),
 		rows.warnings, warnOfAcceptedGap(c, rows), lostSkills, o.decided.warnings(c.s.Columns), retries, warnOfSites(c, rows.mapped(), e),
-		warnOfUnusedIDUnique(c),
+		warnOfUnusedIDUnique(c), warnOfTableRevisions(c, rows.carried),
 	), nil
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/decision"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source"
@@ -30,12 +31,14 @@ type reading struct {
 	earlier  *lake.Extraction // the extraction whose records are reused, or nil
 	notes    storedNotes      // about those records, except in an increment
 	carried  carriedOver
+	// overwrite is set in a reread that follows overwritten files.
+	overwrite *overwrite
 
 	warnings    []string // from the source
 	rowSecurity string   // the warning of a source.RowHider
 }
 
-// newReading prepares the readers. The caller must close the result's records.
+// newReading prepares the readers. The caller must close the result.
 func newReading(ctx context.Context, c *config) (r *reading, err error) {
 	r = &reading{c: c}
 	if r.folds, err = c.readFolds(ctx); err != nil {
@@ -64,19 +67,23 @@ func newReading(ctx context.Context, c *config) (r *reading, err error) {
 		r.reader = newAttemptReader(c, r.reader)
 	case c.format.RevisedBy != "":
 		r.records.Revises = true
-		r.reader.Mark = markIdentified(r.records)
+		r.reader.Mark = markIdentified(r.records.Add)
+	}
+	r.reader.StampsFiles = c.format.StampsFiles
+	if c.format.StampsFiles && c.source.Kind != "kafka" {
+		r.reader.Files = r.records
 	}
 	r.reader.Again = c.recorded != nil
 	return r, nil
 }
 
 // markIdentified returns a table.Reader.Mark that adds the markers of rows with an ID. Other rows have no revisions.
-func markIdentified(records *lake.Events) func(dataplane.Event) error {
+func markIdentified(add func(dataplane.Event) error) func(dataplane.Event) error {
 	return func(marker dataplane.Event) error {
 		if marker.ID == "" {
 			return nil
 		}
-		return records.Add(marker)
+		return add(marker)
 	}
 }
 
@@ -165,8 +172,32 @@ func (r *reading) readNewPlan(ctx context.Context, src source.Source) (err error
 	if r.plan.ReadsNothing {
 		return nil
 	}
+	if c.format.StampsFiles && c.source.Kind == "kafka" {
+		r.stampAsOneFile()
+	}
 	c.env.Progress(wire.Progress{Message: "reading " + c.name()})
 	return r.readWith(ctx, func(to *table.Reader) error { return readPlan(ctx, src, r.plan, to) })
+}
+
+// stampAsOneFile treats the records of a topic as one file whose place among the files is unknown. Records of other runs that have an
+// equal revision then cause warnings, but decide nothing, because a reread could not tell the runs apart.
+func (r *reading) stampAsOneFile() {
+	stamp := decision.NewFileStamp(r.planHash, 0)
+	r.reader.Emit = func(e dataplane.Event) error {
+		if e.ID != "" && e.File != decision.NoFile {
+			e.File = stamp
+		}
+		return r.records.Add(e)
+	}
+	r.reader.Mark = markIdentified(r.reader.Emit)
+}
+
+// close removes the temporary files.
+func (r *reading) close() {
+	r.records.Close()
+	if r.overwrite != nil {
+		r.overwrite.close()
+	}
 }
 
 func readPlan(ctx context.Context, src source.Source, plan *lake.Plan, to *table.Reader) error {

@@ -17,6 +17,7 @@ import (
 type recordedPlan struct {
 	*lake.Plan
 	keepsRecords bool // see decision.KeepsRecords
+	stampsFiles  bool // see lake.Extraction.StampsFiles
 }
 
 // recordedPlans returns the plans that a reproduction reads, oldest first. It returns nil for any other run.
@@ -44,7 +45,7 @@ func recordedPlans(ctx context.Context, c *config) (plans []recordedPlan, err er
 			return nil, err
 		}
 		if !p.ReadsNothing {
-			plans = append(plans, recordedPlan{p, decision.KeepsRecords(e.MoveRule)})
+			plans = append(plans, recordedPlan{p, decision.KeepsRecords(e.MoveRule), e.StampsFiles})
 		}
 		if p.Rereads {
 			break
@@ -70,7 +71,12 @@ func checkRecordedMask(ctx context.Context, c *config) error {
 
 // readRecordedPlans reads each plan by itself and by its own rules, as the original runs did, so that the events are the same.
 func readRecordedPlans(ctx context.Context, src source.Source, plans []recordedPlan, to *table.Reader) error {
+	files := to.Files
 	for _, p := range plans {
+		to.Files = files
+		if files != nil && !p.stampsFiles {
+			to.Files = unorderedFiles{files}
+		}
 		read := readPlan
 		if to.KeepsRecords && !p.keepsRecords {
 			read = readPlanWithoutMarkers
@@ -81,6 +87,15 @@ func readRecordedPlans(ctx context.Context, src source.Source, plans []recordedP
 	}
 	return nil
 }
+
+// unorderedFiles gives no file a place, as below feature level 28.
+type unorderedFiles struct{ files table.FileStamper }
+
+// BeginStampedFile implements table.FileStamper.
+func (u unorderedFiles) BeginStampedFile(string) { u.files.BeginStampedFile("") }
+
+// NoteRow implements table.FileStamper.
+func (unorderedFiles) NoteRow(_, _ int64) {}
 
 // readPlanWithoutMarkers reads a plan from below feature level 27, which a later extraction has continued.
 func readPlanWithoutMarkers(ctx context.Context, src source.Source, plan *lake.Plan, to *table.Reader) error {

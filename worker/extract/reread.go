@@ -22,6 +22,8 @@ type carriedOver struct {
 	hasOmitted        bool  // some records are hidden, or are markers
 	hasExpiredOmitted bool  // see lake.Extraction.RetainsOmitted
 	passedFilters     filterSets
+	revisions         lake.RevisionCounts // of the answers that a table's row or an overwritten file has replaced
+	repeated          int64               // the records of those answers, whether they have changed or not
 }
 
 // carryOver adds the stored records that the rows of a reread do not replace. It precedes the reading of those rows.
@@ -34,7 +36,12 @@ func (r *reading) carryOver(ctx context.Context, src source.Source) (err error) 
 	}
 	current := c.newScratchEvents()
 	defer current.Close()
-	if err := readUnfiltered(ctx, c, src, r.plan, current); err != nil {
+	if files, ok := src.(source.FileSource); ok && r.plan.Overwrites {
+		if r.overwrite, err = newOverwrite(ctx, r, files); err != nil {
+			return err
+		}
+	}
+	if err := r.readUnfiltered(ctx, src, current); err != nil {
 		return err
 	}
 	pairs := func(visit studentPair) error { return lake.EachStudentOf(ctx, stored, current, visit) }
@@ -47,11 +54,27 @@ func (r *reading) carryOver(ctx context.Context, src source.Source) (err error) 
 			return err
 		}
 	}
+	if r.overwrite != nil && rules.hasRevisions && c.format.MoveRule == decision.MoveRows {
+		if rules.movedRows, err = r.overwrite.findMovedRows(pairs); err != nil {
+			return err
+		}
+	}
 	err = pairs(func(before, now []dataplane.Event) error {
-		return addAll(rules.carryStudent(before, now, &r.carried), r.records.Add)
+		kept := rules.carryStudent(before, now, &r.carried)
+		if r.overwrite != nil {
+			if err := r.overwrite.addStudent(before, kept, now); err != nil {
+				return err
+			}
+		}
+		return addAll(kept, r.records.Add)
 	})
 	if err != nil {
 		return err
+	}
+	if r.overwrite != nil && r.plan.Base != c.start.base && r.carried.expired > 0 {
+		if err := r.carryUnvalidated(ctx, rules, stored, current); err != nil {
+			return err
+		}
 	}
 	if r.carried.hasOmitted {
 		r.carried.passedFilters = rules.filters.passed
@@ -83,8 +106,9 @@ func refuseCarried(c *config, rules carryRules, expired int64) error {
 	return nil
 }
 
-// readUnfiltered reads all records of a plan. The records that data.filter excludes are hidden instead of missing.
-func readUnfiltered(ctx context.Context, c *config, src source.Source, plan *lake.Plan, to *lake.Events) error {
+// readUnfiltered reads all records of the plan. The records that data.filter excludes are hidden instead of missing.
+func (r *reading) readUnfiltered(ctx context.Context, src source.Source, to *lake.Events) error {
+	c := r.c
 	bounds := c.bounds
 	isTable := rowsMayChange(c.source, c.levels)
 	if isTable {
@@ -96,11 +120,17 @@ func readUnfiltered(ctx context.Context, c *config, src source.Source, plan *lak
 	}
 	mapper.HidesFiltered = true
 	mapper.CompactDates = c.format.CompactDates
-	r := &table.Reader{Mapper: mapper, Emit: to.Add, Reject: func(lake.Reject) error { return nil }}
+	reader := &table.Reader{Mapper: mapper, Emit: to.Add, Reject: func(lake.Reject) error { return nil }}
 	if isTable {
-		r.Mark = to.Add
+		reader.Mark = to.Add
 	} else if c.format.RevisedBy != "" {
-		r.Mark = markIdentified(to)
+		reader.Mark = markIdentified(to.Add)
 	}
-	return src.Read(ctx, plan.Source, r)
+	if r.reader.Files != nil {
+		reader.Files = to
+	}
+	if r.overwrite != nil {
+		r.overwrite.watch(reader)
+	}
+	return src.Read(ctx, r.plan.Source, reader)
 }

@@ -100,6 +100,7 @@ func (c *storedConverter) convertRecord(e *dataplane.Event) {
 		e.Updated = math.MaxInt64
 	case c.rules.AsOldest:
 		e.Updated = lake.OldestRevision
+		e.File = 0
 	case c.rules.ScalesRevisions:
 		e.Updated = decision.ScaleRevision(e.Updated)
 	}

@@ -20,10 +20,7 @@ func ReadCorrected(ctx context.Context, b lake.Blobs, dir string, e *lake.Extrac
 	if err != nil {
 		return lake.Moves{}, err
 	}
-	var corrected lake.Moves
-	if e.Moved != 0 {
-		corrected, err = findMoves(ctx, b, dir, records, e.MoveRule)
-	}
+	corrected, err := ReadMoves(ctx, b, dir, e)
 	if err != nil || e.Omitted.Markers == 0 {
 		return corrected, err
 	}
@@ -45,10 +42,18 @@ func ReadCorrected(ctx context.Context, b lake.Blobs, dir string, e *lake.Extrac
 	return corrected, nil
 }
 
-func findMoves(ctx context.Context, b lake.Blobs, dir string, records *lake.Manifest, rule decision.MoveRule) (lake.Moves, error) {
+// ReadMoves is like ReadCorrected, but returns only the moved answers.
+func ReadMoves(ctx context.Context, b lake.Blobs, dir string, e *lake.Extraction) (lake.Moves, error) {
+	if e.Moved == 0 || e.Written == "" {
+		return lake.Moves{}, nil
+	}
+	records, err := lake.ReadManifest(ctx, b, e.Written)
+	if err != nil {
+		return lake.Moves{}, err
+	}
 	owners := lake.NewOwners(dir)
 	defer owners.Close()
-	owners.Rule = rule
+	owners.Rule = e.MoveRule
 	return owners.FindStoredMoves(ctx, b, records)
 }
 

@@ -15,7 +15,8 @@ func explainGap(j *wire.Job, f *problem) {
 		f.todo = `Until the gap is accepted, each run stores the new records and then fails. See "cohort docs stored-answers"`
 	case strings.Contains(j.Reason, wire.AdviceAfterChangedSource): // the rest of this error may identify students
 		f.text = fmt.Sprintf("job %s failed and stored nothing: its source no longer matches the stored answers, for example because a "+
-			"topic was recreated, a database was restored or the job file was edited. %s", j.ID, wire.AdviceAfterChangedSource)
+			"topic was recreated, a database was restored, an export was corrected or the job file was edited. %s",
+			j.ID, wire.AdviceAfterChangedSource)
 		f.todo = fmt.Sprintf(`First check the cause with "cohort job status %s"`, j.ID)
 	}
 }

@@ -81,6 +81,7 @@ func comparableEvent(e dataplane.Event) dataplane.Event {
 	e.Groups = ""
 	e.Rank = 0
 	e.Updated = 0
+	e.File = 0
 	e.State = decision.Visible
 	for _, text := range []*string{&e.ID, &e.Item, &e.Skill, &e.Together} {
 		*text = strings.Clone(*text)

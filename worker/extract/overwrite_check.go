@@ -1,0 +1,123 @@
+package extract
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"cohort/dataplane"
+	"cohort/dataplane/decision"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/quality"
+)
+
+// An answer that an overwritten file lacks has expired, and stays. But if its time or ID was corrected, the file has it in another form,
+// and it would count twice. Deleted rows and late answers are common too, so a run stops only if the two look related.
+
+const doubledAnswersText = "overwritten files lack %d stored answers from the period that they still cover, and have %d unknown answers in " +
+	"that period. If times or IDs were corrected, these answers would count twice, so nothing was stored. %s. %s"
+
+// checkOverwrite returns an error if overwritten files may have stored answers in another form, unless the run accepts that. It
+// returns the new value of lake.Extraction.AcceptedMissing.
+func checkOverwrite(ctx context.Context, c *config, o outcome) (accepted map[int64]int64, err error) {
+	if o.rows.earlier == nil {
+		return nil, nil //nolint:nilnil // nothing was accepted
+	}
+	newest := cmp.Or(c.start.base, o.rows.plan.Base) // the plan's base may precede the run that has accepted
+	base, err := lake.ReadExtraction(ctx, c.env.Blobs, newest)
+	if err != nil {
+		return nil, err
+	}
+	if o.rows.overwrite == nil {
+		return base.AcceptedMissing, nil
+	}
+	check := overwriteCheck{overwrite: o.rows.overwrite, moves: o.decided.moves}
+	missing, err := check.countMissing(ctx)
+	if err != nil || c.source.AcceptGap {
+		return missing, err
+	}
+	newlyMissing := int64(0)
+	for day, answers := range missing { // in any order, because they are only added up
+		if answers <= base.AcceptedMissing[day] {
+			delete(missing, day)
+			continue
+		}
+		newlyMissing += answers - base.AcceptedMissing[day]
+	}
+	if newlyMissing == 0 {
+		return base.AcceptedMissing, nil
+	}
+	unknown, mayDouble, err := check.compareUnknown(ctx, missing)
+	if err != nil || !mayDouble {
+		return base.AcceptedMissing, err
+	}
+	return nil, &dataplane.InputError{File: c.name(), Text: fmt.Sprintf(doubledAnswersText, newlyMissing, unknown, acceptGapAdvice, freshAdvice)}
+}
+
+// overwriteCheck compares the missing and the unknown answers of an overwrite.
+type overwriteCheck struct {
+	*overwrite
+	moves lake.Moves // a moved answer is not missing
+}
+
+// eachAnswer calls visit with the first event of each answer in a collection that has not moved.
+func (c overwriteCheck) eachAnswer(ctx context.Context, events *lake.Events, visit func(*dataplane.Event)) error {
+	return lake.EachStudentOf(ctx, events, lake.NewEvents(), func(student, _ []dataplane.Event) error {
+		var counted decision.AnswerCounter
+		student = c.moves.Remove(student)
+		for k := range student {
+			if counted.Add(&student[k]) > 0 {
+				visit(&student[k])
+			}
+		}
+		return nil
+	})
+}
+
+// countMissing counts the missing answers by dayOf.
+func (c overwriteCheck) countMissing(ctx context.Context) (map[int64]int64, error) {
+	missing := map[int64]int64{}
+	err := c.eachAnswer(ctx, c.missing, func(e *dataplane.Event) { missing[dayOf(e.Time)]++ })
+	return missing, err
+}
+
+// compareUnknown counts the unknown answers that precede the newest stored answer. They may double the missing answers of some days if
+// they are many, or if one of them resembles such an answer.
+func (c overwriteCheck) compareUnknown(ctx context.Context, days map[int64]int64) (unknown int64, mayDouble bool, err error) {
+	seen := map[resemblance]bool{}
+	err = c.eachAnswer(ctx, c.unknown, func(e *dataplane.Event) {
+		if e.Time >= c.stored.to {
+			return
+		}
+		unknown++
+		mayDouble = quality.IsMany(unknown, c.rows)
+		if mayDouble {
+			return
+		}
+		for _, r := range resemblancesOf(e) {
+			seen[r] = true
+		}
+	})
+	if err != nil || mayDouble || unknown == 0 {
+		return unknown, mayDouble, err
+	}
+	err = c.eachAnswer(ctx, c.missing, func(e *dataplane.Event) {
+		for _, r := range resemblancesOf(e) {
+			mayDouble = mayDouble || (seen[r] && days[dayOf(e.Time)] > 0)
+		}
+	})
+	return unknown, mayDouble, err
+}
+
+// resemblance has two of the student, item and time of an answer. Correcting an ID or one of the three keeps a resemblance.
+type resemblance struct {
+	student, item string
+	time          int64
+}
+
+func resemblancesOf(e *dataplane.Event) [3]resemblance {
+	student := strings.Clone(e.Student)
+	item := strings.Clone(decision.MatchKey(e).Item)
+	return [3]resemblance{{student: student, item: item}, {student: student, time: e.Time}, {item: item, time: e.Time}}
+}
