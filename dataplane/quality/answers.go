@@ -28,7 +28,15 @@ func (g *gates) duplicates() Gate {
 		why = append(why, fmt.Sprintf("%s of %s kept that equal another one of the student at that time, and may be it or a second answer: "+
 			"map data.columns.id or item to tell them apart", groupDigits(alike), plural(g.seen, "event")))
 	}
-	return gateAtMost(name, ratioOf(byID+byTime+alike, g.seen), g.in.Spec.Duplicates, "%s", strings.Join(why, "; "))
+	gate := gateAtMost(name, ratioOf(byID+byTime+alike, g.seen), g.in.Spec.Duplicates, "%s", strings.Join(why, "; "))
+	switch {
+	case gate.Status != Failed:
+	case byID == 0 && g.counts.first == g.counts.last:
+		gate.Text += ". All events have the same time. If the rows are in the order of the answers, set data.columns.time to '$row'"
+	case byID+byTime > 0:
+		gate.Text += `. If each export repeats earlier answers, see "Nightly snapshots" in "cohort docs stored-answers"`
+	}
+	return gate
 }
 
 // maxUnordered is the fraction of answers in unknown order above which the report warns.

@@ -88,7 +88,14 @@ func publishImport(ctx context.Context, in input, file *importedFile, f revision
 	if err != nil {
 		return r, err
 	}
-	warnings := slices.Concat(datasetWarnings(d.found), retries, f.warnings(in.s.Columns))
+	if p.constantTime, err = p.warnOfConstantTime(ctx, d); err != nil {
+		return r, err
+	}
+	var warnings []string
+	if p.constantTime == "" {
+		warnings = datasetWarnings(d.found)
+	}
+	warnings = slices.Concat(warnings, retries, f.warnings(in.s.Columns))
 	if w := file.times.Warning(); w != "" {
 		warnings = append(warnings, w)
 	}

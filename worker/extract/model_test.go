@@ -1,6 +1,7 @@
 package extract
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -10,6 +11,7 @@ import (
 type model struct {
 	idUnique *bool
 	excludes func(row) bool // the job's filter
+	bySkill  bool           // the filter is on the skill column
 
 	stored   map[row]bool
 	excluded map[row]bool // rows that the job has excluded when it read them
@@ -20,8 +22,14 @@ type answerID struct{ student, id, item string }
 // modelAnswer has the rows of one answer.
 type modelAnswer struct {
 	answerID
-	newest         []row // the stored rows with the highest revision; empty if the answer is withdrawn
+	newest         map[string]row // by skill, the stored rows with the highest revision; empty if the answer is withdrawn
 	time, revision int64
+	snapshot       int // the last snapshot with that revision
+}
+
+// isOlderThan reports whether a row replaces the answer. On equal revisions, the later snapshot does.
+func (a *modelAnswer) isOlderThan(revision int64, snapshot int) bool {
+	return cmp.Or(cmp.Compare(a.revision, revision), cmp.Compare(a.snapshot, snapshot)) < 0
 }
 
 func newModel() *model {
@@ -30,12 +38,37 @@ func newModel() *model {
 
 func (m *model) read(rows []row) {
 	for _, r := range rows {
-		if r.grade == halfCredit || m.excludes(r) {
+		switch {
+		case m.excludes(r) && (m.bySkill || m.hasStored(r)): // such a filter withdraws nothing on an equal revision
+			r.snapshot = 0
 			m.excluded[r] = true
-		} else {
+		case m.excludes(r) || r.grade == halfCredit:
+			m.excluded[r] = true
+		default:
 			m.stored[r] = true
 		}
 	}
+}
+
+// hasStored reports whether an earlier snapshot has supplied the same revision of a row's answer.
+func (m *model) hasStored(r row) bool {
+	for stored := range m.stored {
+		if r.snapshot > 0 && stored.answerID() == r.answerID() && stored.revision == r.revision {
+			return true
+		}
+	}
+	return false
+}
+
+func (r row) answerID() answerID { return answerID{r.student, r.id, r.item} }
+
+// overwrite removes the rows that a snapshot with the same name replaces. It precedes the reading of that snapshot.
+func (m *model) overwrite(rows []row) {
+	isExported := map[answerID]bool{}
+	for _, r := range rows {
+		isExported[r.answerID()] = true
+	}
+	maps.DeleteFunc(m.stored, func(r row, _ bool) bool { return isExported[r.answerID()] })
 }
 
 // answers returns every answer of which a row was read. The newest row decides, and the earliest stored row gives the time.
@@ -43,7 +76,7 @@ func (m *model) answers() []*modelAnswer {
 	all := map[answerID]*modelAnswer{}
 	hasStored := map[answerID]bool{}
 	for r := range m.stored {
-		key := answerID{r.student, r.id, r.item}
+		key := r.answerID()
 		hasStored[key] = true
 		a := all[key]
 		if a == nil {
@@ -52,15 +85,17 @@ func (m *model) answers() []*modelAnswer {
 		}
 		a.time = min(a.time, r.time)
 		if r.revision > a.revision {
-			a.newest = nil
+			a.newest = map[string]row{}
 			a.revision = r.revision
+			a.snapshot = 0
 		}
-		if r.revision == a.revision {
-			a.newest = append(a.newest, r)
+		if r.revision == a.revision && r.snapshot >= a.newest[r.skill].snapshot {
+			a.newest[r.skill] = r
+			a.snapshot = max(a.snapshot, r.snapshot)
 		}
 	}
 	for r := range m.excluded {
-		key := answerID{r.student, r.id, r.item}
+		key := r.answerID()
 		a := all[key]
 		if a == nil {
 			a = &modelAnswer{answerID: key, time: r.time}
@@ -69,9 +104,10 @@ func (m *model) answers() []*modelAnswer {
 		if !hasStored[key] {
 			a.time = min(a.time, r.time)
 		}
-		if r.revision > a.revision {
+		if a.isOlderThan(r.revision, r.snapshot) {
 			a.newest = nil
 			a.revision = r.revision
+			a.snapshot = r.snapshot
 		}
 	}
 	return slices.Collect(maps.Values(all))
@@ -79,11 +115,13 @@ func (m *model) answers() []*modelAnswer {
 
 // moves returns the answer that has taken the place of each moved answer.
 func (m *model) moves(all []*modelAnswer) map[*modelAnswer]*modelAnswer {
+	isUnique := m.idUnique != nil && *m.idUnique
 	successors := map[*modelAnswer]*modelAnswer{}
 	for _, a := range all {
 		newest := a
 		for _, other := range all {
-			if other.id == a.id && other.time == a.time && other.revision > newest.revision {
+			isNewer := other.revision > newest.revision || (isUnique && newest.isOlderThan(other.revision, other.snapshot))
+			if other.id == a.id && other.time == a.time && isNewer {
 				newest = other
 			}
 		}
@@ -92,7 +130,7 @@ func (m *model) moves(all []*modelAnswer) map[*modelAnswer]*modelAnswer {
 		}
 	}
 	switch {
-	case m.idUnique != nil && *m.idUnique:
+	case isUnique:
 		return successors
 	case m.idUnique != nil || !idsLookUnique(all):
 		return nil
@@ -133,7 +171,8 @@ func idsLookUnique(all []*modelAnswer) bool {
 func (m *model) erase(student string) {
 	for a, successor := range m.moves(m.answers()) {
 		if successor.student == student {
-			m.excluded[row{student: a.student, id: a.id, item: a.item, time: a.time, revision: successor.revision}] = true
+			marker := row{student: a.student, id: a.id, item: a.item, time: a.time, revision: successor.revision, snapshot: successor.snapshot}
+			m.excluded[marker] = true
 		}
 	}
 	isErased := func(r row, _ bool) bool { return r.student == student }

@@ -21,6 +21,8 @@ type plausibility struct {
 	masksUnseen  bool // the reading rules precede the check of skill lists
 	fixedColumns bool // the source is the attempt log, whose column mapping is fixed and needs no warnings
 	isIncrement  bool // only the new rows of a source were read
+
+	constantTime string // see warnOfConstantTime
 }
 
 // checkPlausibility returns warnings if the column mapping of an import or extraction probably misreads the log. Users

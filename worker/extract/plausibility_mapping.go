@@ -18,10 +18,7 @@ func (p plausibility) checkMapping(found table.Findings, d writtenDataset) []str
 	if p.fixedColumns {
 		return nil
 	}
-	merged := p.warnOfContradictions(d)
-	if merged == "" {
-		merged = p.warnOfReusedNumbers(found)
-	}
+	merged := cmp.Or(p.constantTime, p.warnOfContradictions(d), p.warnOfReusedNumbers(found))
 	return []string{
 		cmp.Or(p.warnOfUnusedDates(found), p.warnOfDurations(found)), merged, p.warnOfBrackets(d.manifest.Skills),
 		jobfile.LookupWarning(p.s.File, p.s.Lookup.FileName), warnOfUnmaskedStudent(p.s.Columns),

@@ -86,6 +86,9 @@ func checkOutcome(ctx context.Context, c *config, o outcome, e *lake.Extraction)
 	if err != nil {
 		return nil, err
 	}
+	if p.constantTime, err = p.warnOfConstantTime(ctx, o.dataset); err != nil {
+		return nil, err
+	}
 	return slices.Concat(
 		p.checkPlausibility(rows.mapped(), o.dataset), warnOfRowSelection(c, rows), warnOfTombstones(e.Dropped), warnOfOverlap(c, rows.history),
 		rows.warnings, warnOfAcceptedGap(c, rows), lostSkills, o.decided.warnings(c.s.Columns), retries, warnOfSites(c, rows.mapped(), e),

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
@@ -53,6 +54,7 @@ type term struct {
 	hasExpired        bool
 	knowsTruth        bool // the pipeline has stored every row that matters
 	hasWarnedOfTries  bool
+	hasWarnedOfTies   bool
 	dataset, warnings string
 }
 
@@ -72,6 +74,12 @@ func (m *term) addWeek() {
 	text.WriteString("user,id,problem,school,skill,correct,time,updated\n")
 	for _, r := range rows {
 		fmt.Fprintf(&text, "%s,%s,%s,%s,%s,%s,%d,%d\n", r.student, r.id, r.item, r.school, r.skill, r.grade, r.time, r.revision)
+	}
+	if m.truth.export.hasOneName {
+		m.files = nil
+		m.hasExpired = true
+		m.knowsTruth = m.knowsTruth && m.settings.Filter == nil
+		m.model.overwrite(rows)
 	}
 	writeLakeFile(m.t, m.settings, 100+len(m.files), text.String())
 	m.files = append(m.files, rows)
@@ -112,6 +120,7 @@ func (m *term) toggleFilter() {
 	if m.settings.Filter == nil {
 		m.settings.Filter = []settings.Filter{{Column: f.column, Drop: []string{f.value}}}
 		m.model.excludes = func(r row) bool { return f.of(r) == f.value }
+		m.model.bySkill = f.column == "skill"
 	} else {
 		m.settings.Filter = nil
 		m.model.excludes = func(row) bool { return false }
@@ -146,8 +155,7 @@ func (m *term) step() string {
 		m.toggleFilter()
 		return fmt.Sprint("filter ", m.settings.Filter)
 	case 4, 5:
-		m.model.idUnique = declarations()[m.truth.chance.IntN(3)]
-		m.settings.Columns.IDUnique = m.model.idUnique
+		m.declare(declarations()[m.truth.chance.IntN(3)])
 		return "id_unique " + describeDeclaration(m.model.idUnique)
 	case 6:
 		m.eraseStudent()
@@ -158,15 +166,41 @@ func (m *term) step() string {
 	return "week"
 }
 
+// extractAsAdvised extracts, and follows the advice of a run that stops because the job does not declare its IDs correctly.
+func (m *term) extractAsAdvised() wire.TaskResult {
+	m.t.Helper()
+	r, err := m.tryExtract()
+	switch {
+	case err == nil:
+		return r
+	case m.isDeclared():
+		m.t.Fatalf("extraction with the correct id_unique: %v", err)
+	case strings.Contains(err.Error(), "would lose all their answers"):
+		m.declare(new(m.truth.isIDUnique()))
+		return m.extract()
+	}
+	m.expectError(err, "would count twice")
+	m.hasWarnedOfTies = true
+	m.settings.Source.AcceptGap = true
+	defer func() { m.settings.Source.AcceptGap = false }()
+	return m.extract()
+}
+
+func (m *term) declare(idUnique *bool) {
+	m.model.idUnique = idUnique
+	m.settings.Columns.IDUnique = idUnique
+}
+
 // run extracts, and checks the dataset.
 func (m *term) run() {
 	m.t.Helper()
-	r := m.extract()
+	r := m.extractAsAdvised()
 	m.dataset = r.Outputs["dataset"]
 	if !strings.Contains(string(r.Result), `"stored":true`) {
 		m.warnings = joinedWarnings(m.t, r, nil)
 	}
 	m.hasWarnedOfTries = m.hasWarnedOfTries || strings.Contains(m.warnings, "second try")
+	m.hasWarnedOfTies = m.hasWarnedOfTies || strings.Contains(m.warnings, "the same revision")
 	var got []string
 	m.mustSucceed(lake.ReadEvents(m.t.Context(), m.env.Blobs, m.dataset, func(e dataplane.Event) error {
 		got = append(got, describeEvent(m.names[e.Student], e.Item, e.Skill, e.Correct, e.Time/1e6))
@@ -181,8 +215,44 @@ func (m *term) run() {
 	}
 	isComplete := m.knowsTruth && m.settings.Filter == nil && len(m.truth.unsent) == 0 && !m.hasWarnedOfTries
 	isSilent := m.model.idUnique == nil && !strings.Contains(m.warnings, "id_unique")
-	if diff := cmp.Diff(m.truth.events(), got); isComplete && (m.isDeclared() || isSilent) && diff != "" {
+	want := m.truth.events()
+	if m.hasWarnedOfTies { // the dataset keeps both forms of some answers
+		got = slices.DeleteFunc(got, func(event string) bool { return !slices.Contains(want, event) })
+		got = slices.Compact(got)
+		want = slices.Compact(want)
+	}
+	if diff := cmp.Diff(want, got); isComplete && (m.isDeclared() || isSilent) && diff != "" {
 		m.t.Fatalf("events (-truth +got):\n%s", diff)
+	}
+}
+
+// play runs the pipeline after each of some random steps.
+func (m *term) play(steps int) {
+	t := m.t
+	m.addWeek()
+	m.run()
+	for range steps {
+		t.Log(m.step())
+		m.run()
+		if m.truth.chance.IntN(3) > 0 {
+			continue
+		}
+		reread := m.reread()
+		if got := reread.Outputs["dataset"]; got != m.dataset {
+			t.Fatalf("a reread gives the dataset %s, want %s", got, m.dataset)
+		}
+		m.stored.Hash = reread.Outputs["extraction"]
+		t.Log("reread")
+	}
+	m.addWeek()
+	before := m.stored
+	m.run()
+	m.stored = before
+	m.settings.Source.AcceptGap = m.truth.export.hasOneName
+	together, err := teamtest.StartTeam(t, 3, m.env, m.extraction(), Tasks().Run).Finish()
+	m.mustSucceed(err)
+	if got := together.Outputs["dataset"]; got != m.dataset {
+		t.Errorf("three workers give the dataset %s, want %s", got, m.dataset)
 	}
 }
 
@@ -194,28 +264,25 @@ func TestTerm_EqualsModelAfterEveryStep(t *testing.T) {
 			t.Parallel()
 			chance := rand.New(rand.NewPCG(seed, n))
 			m := newTerm(t, chance, max(rendering(n%8)-3, changeFeed)) // most kinds of change occur only in a change feed
-			m.addWeek()
-			m.run()
-			for range 12 {
-				t.Log(m.step())
-				m.run()
-				if chance.IntN(3) > 0 {
-					continue
-				}
-				reread := m.reread()
-				if got := reread.Outputs["dataset"]; got != m.dataset {
-					t.Fatalf("a reread gives the dataset %s, want %s", got, m.dataset)
-				}
-				m.stored.Hash = reread.Outputs["extraction"]
-				t.Log("reread")
-			}
-			m.addWeek()
-			together, err := teamtest.StartTeam(t, 3, m.env, m.extraction(), Tasks().Run).Finish()
-			m.mustSucceed(err)
-			m.run()
-			if got := together.Outputs["dataset"]; got != m.dataset {
-				t.Errorf("three workers give the dataset %s, want %s", got, m.dataset)
-			}
+			m.play(12)
+		})
+	}
+}
+
+func TestTerm_OfSnapshotsEqualsModelAfterEveryStep(t *testing.T) {
+	t.Parallel()
+	seed := seedtest.Seed(t)
+	renderings := []rendering{changeFeed, changeFeed, teamRows, sharedQuizIDs, attemptNumbers}
+	for n := range tiertest.Pick[uint64](8, 160) {
+		e := export{isSnapshot: true, isRolling: n&1 != 0, hasOneName: n&2 != 0, keepsRevisions: n&4 != 0}
+		t.Run(fmt.Sprintf("term %d", n), func(t *testing.T) {
+			t.Parallel()
+			t.Logf("%+v", e)
+			chance := rand.New(rand.NewPCG(seed, n))
+			m := newTerm(t, chance, renderings[int(n/8)%len(renderings)])
+			m.truth.export = e
+			m.declare(declarations()[chance.IntN(3)])
+			m.play(8)
 		})
 	}
 }

@@ -27,24 +27,53 @@ type trueAnswer struct {
 	skills                    []string
 	grade                     string
 	time                      int64 // Unix seconds
+	revision                  int64
 }
+
+// rows renders an answer's current form, with one row for each skill.
+func (a *trueAnswer) rows(snapshot int) (rows []row) {
+	for _, skill := range a.skills {
+		rows = append(rows, row{
+			student: a.student, id: a.id, item: a.item, school: a.school, skill: skill, grade: a.grade,
+			time: a.time, revision: a.revision, snapshot: snapshot,
+		})
+	}
+	return rows
+}
+
+// export is the way in which a platform hands over its log. The zero value is a log of changes.
+type export struct {
+	isSnapshot     bool // each file has the current form of every answer
+	isRolling      bool // a snapshot has only recent answers, and older answers no longer change
+	hasOneName     bool // each snapshot overwrites the last
+	keepsRevisions bool // a change leaves the answer's revision as it is
+}
+
+// A rolling snapshot has the answers of the last seven lessons.
+const (
+	lessonSeconds  = 3600
+	rollingSeconds = 7 * lessonSeconds
+)
 
 // row is a record in a log.
 type row struct {
 	student, id, item, school, skill, grade string
 	time, revision                          int64
+	snapshot                                int // counts from 1; 0 in a log of changes
 }
 
 // truth generates a school's answers and their changes, and renders them as rows. It knows nothing of the product's rules.
 type truth struct {
 	chance    *rand.Rand
 	rendering rendering
+	export    export
 	students  []string
 	answers   []*trueAnswer
 	unsent    []row
 
 	now, revision int64
 	ids           int
+	snapshots     int
 	counts        map[string]int // of each student's answers
 }
 
@@ -74,14 +103,27 @@ func (w *truth) newID() string {
 	return fmt.Sprint("a", w.ids)
 }
 
-// write renders an answer's current form, with one row for each skill.
+// write records an answer's current form.
 func (w *truth) write(a *trueAnswer) {
 	w.revision++
-	for _, skill := range a.skills {
-		w.unsent = append(w.unsent, row{
-			student: a.student, id: a.id, item: a.item, school: a.school, skill: skill, grade: a.grade, time: a.time, revision: w.revision,
-		})
+	if a.revision == 0 || !w.export.keepsRevisions {
+		a.revision = w.revision
 	}
+	if !w.export.isSnapshot {
+		w.unsent = append(w.unsent, a.rows(0)...)
+	}
+}
+
+// exported returns the answers that the platform still exports.
+func (w *truth) exported() []*trueAnswer {
+	return slices.DeleteFunc(slices.Clone(w.answers), func(a *trueAnswer) bool {
+		return w.export.isRolling && a.time <= w.now-rollingSeconds
+	})
+}
+
+func (w *truth) drawAnswer() *trueAnswer {
+	answers := w.exported()
+	return answers[w.chance.IntN(len(answers))]
 }
 
 func (w *truth) answer(student, id, item string) *trueAnswer {
@@ -99,7 +141,7 @@ func (w *truth) week() {
 		w.lesson()
 	}
 	for range 6 {
-		w.correct(w.answers[w.chance.IntN(len(w.answers))])
+		w.correct(w.drawAnswer())
 	}
 	if w.rendering == changeFeed {
 		w.reassign()
@@ -108,7 +150,7 @@ func (w *truth) week() {
 
 // lesson lets the students answer, in the way that is typical of the rendering.
 func (w *truth) lesson() {
-	w.now += 3600
+	w.now += lessonSeconds
 	item := w.chance.IntN(8)
 	name := func(offset int) string { return fmt.Sprint("p", (item+offset)%8) }
 	isTeamWork := w.rendering == teamRows && w.chance.IntN(2) == 0
@@ -156,13 +198,13 @@ func (w *truth) correct(a *trueAnswer) {
 
 // reassign may merge two accounts, merge two questions, or give one answer to another student.
 func (w *truth) reassign() {
-	chosen := *w.answers[w.chance.IntN(len(w.answers))]
+	chosen := *w.drawAnswer()
 	other := w.students[w.chance.IntN(len(w.students))]
 	change := w.chance.IntN(5)
 	if change == 0 && other != chosen.student {
 		w.students = slices.DeleteFunc(w.students, func(student string) bool { return student == chosen.student })
 	}
-	for _, a := range w.answers {
+	for _, a := range w.exported() {
 		switch {
 		case change == 0 && a.student == chosen.student, change == 1 && a.id == chosen.id:
 			a.student = other
@@ -180,9 +222,16 @@ func (w *truth) erase(student string) {
 	w.answers = slices.DeleteFunc(w.answers, func(a *trueAnswer) bool { return a.student == student })
 }
 
-// takeRows returns the unsent rows in random order. If isLate is true, some of them remain for later.
+// takeRows returns the rows of the next file in random order. If isLate is true, some changes remain for later.
 func (w *truth) takeRows(isLate bool) []row {
 	rows := w.unsent
+	if w.export.isSnapshot {
+		isLate = false
+		w.snapshots++
+		for _, a := range w.exported() {
+			rows = append(rows, a.rows(w.snapshots)...)
+		}
+	}
 	w.chance.Shuffle(len(rows), func(a, b int) { rows[a], rows[b] = rows[b], rows[a] })
 	late := 0
 	if isLate {
