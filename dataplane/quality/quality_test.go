@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -174,6 +175,14 @@ func TestGate_ReportsValueBeyondThreshold(t *testing.T) {
 					e.Time, e.Skill, e.Correct = e.Time-3600e6, fmt.Sprint((k-1)%5), (k-1)%3 > 0
 				}
 			}), nil, "duplicates", []string{"duplicates 0.100 is above 0.05: 100 of 1,000 events kept that equal another one"},
+		},
+		"repeated-exports": {
+			nil, slices.Concat(log(1000), log(1000)), nil, "duplicates", []string{`see "Nightly snapshots"`},
+		},
+		"constant-time": {
+			nil, edit(1000, func(_ int, e *dataplane.Event) {
+				*e = dataplane.Event{Student: e.Student, Item: "i", Skill: "s", Time: 1_709_600_000e6}
+			}), nil, "duplicates", []string{"set data.columns.time to '$row'"},
 		},
 		"stale": {
 			func(in *quality.Input) { in.Spec.Freshness = "30m" }, log(1000), nil,

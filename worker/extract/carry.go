@@ -145,6 +145,10 @@ func (r carryRules) carryRevision(c carried, stored []dataplane.Event, source an
 	case len(c.backed)+len(c.expired) > 0:
 	case r.keepsRecords && revision < newest[0].Updated && !slices.ContainsFunc(newest, isVisible):
 		c.backed = stored // the source's marker withdraws it, as in an increment
+	case source.isOverwritten() && !slices.ContainsFunc(newest, isVisible): // a filter excludes the answer's new form
+		marker := decision.NewMarker(&stored[0], decision.Withdrawn)
+		marker.Updated = newest[0].Updated // the new form must return without the filter
+		c.markers = append(c.markers, marker)
 	case mayWin && hasEarliestTime(stored[0], source.records):
 		c.expired = []dataplane.Event{stored[0]}
 		makeOldest(c.expired) // only the time counts

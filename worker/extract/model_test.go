@@ -24,12 +24,12 @@ type modelAnswer struct {
 	answerID
 	newest         map[string]row // by skill, the stored rows with the highest revision; empty if the answer is withdrawn
 	time, revision int64
-	snapshot       int // the last snapshot with that revision
+	file           int // the last file with that revision
 }
 
-// isOlderThan reports whether a row replaces the answer. On equal revisions, the later snapshot does.
-func (a *modelAnswer) isOlderThan(revision int64, snapshot int) bool {
-	return cmp.Or(cmp.Compare(a.revision, revision), cmp.Compare(a.snapshot, snapshot)) < 0
+// isOlderThan reports whether a row replaces the answer. On equal revisions, the later file does.
+func (a *modelAnswer) isOlderThan(revision int64, file int) bool {
+	return cmp.Or(cmp.Compare(a.revision, revision), cmp.Compare(a.file, file)) < 0
 }
 
 func newModel() *model {
@@ -40,7 +40,7 @@ func (m *model) read(rows []row) {
 	for _, r := range rows {
 		switch {
 		case m.excludes(r) && (m.bySkill || m.hasStored(r)): // such a filter withdraws nothing on an equal revision
-			r.snapshot = 0
+			r.file = 0
 			m.excluded[r] = true
 		case m.excludes(r) || r.grade == halfCredit:
 			m.excluded[r] = true
@@ -50,10 +50,10 @@ func (m *model) read(rows []row) {
 	}
 }
 
-// hasStored reports whether an earlier snapshot has supplied the same revision of a row's answer.
+// hasStored reports whether an earlier file has supplied the same revision of a row's answer.
 func (m *model) hasStored(r row) bool {
 	for stored := range m.stored {
-		if r.snapshot > 0 && stored.answerID() == r.answerID() && stored.revision == r.revision {
+		if stored.answerID() == r.answerID() && stored.revision == r.revision {
 			return true
 		}
 	}
@@ -62,14 +62,32 @@ func (m *model) hasStored(r row) bool {
 
 func (r row) answerID() answerID { return answerID{r.student, r.id, r.item} }
 
-// overwrite removes the rows that a snapshot with the same name replaces. It precedes the reading of that snapshot.
+// overwrite removes the rows that a snapshot with the same name replaces. An unchanged row that the filter hides stays. overwrite
+// precedes the reading of the snapshot.
 func (m *model) overwrite(rows []row) {
 	isExported := map[answerID]bool{}
+	isHidden := map[row]bool{}
 	for _, r := range rows {
 		isExported[r.answerID()] = true
+		r.file = 0
+		isHidden[r] = m.excludes(r)
 	}
-	maps.DeleteFunc(m.stored, func(r row, _ bool) bool { return isExported[r.answerID()] })
+	maps.DeleteFunc(m.stored, func(r row, _ bool) bool {
+		r.file = 0
+		return isExported[r.answerID()] && !isHidden[r]
+	})
+	for _, old := range slices.Collect(maps.Keys(m.stored)) {
+		hasMoved := !isExported[old.answerID()] && slices.ContainsFunc(rows, func(r row) bool { return r.id == old.id && r.time == old.time })
+		if hasMoved && m.isUnique() { // the snapshot's row wins, whatever its revision
+			delete(m.stored, old)
+			maps.DeleteFunc(m.excluded, func(r row, _ bool) bool { return r.answerID() == old.answerID() })
+			old.revision = 0
+			m.stored[old] = true
+		}
+	}
 }
+
+func (m *model) isUnique() bool { return m.idUnique != nil && *m.idUnique }
 
 // answers returns every answer of which a row was read. The newest row decides, and the earliest stored row gives the time.
 func (m *model) answers() []*modelAnswer {
@@ -80,18 +98,18 @@ func (m *model) answers() []*modelAnswer {
 		hasStored[key] = true
 		a := all[key]
 		if a == nil {
-			a = &modelAnswer{answerID: key, time: r.time}
+			a = &modelAnswer{answerID: key, time: r.time, newest: map[string]row{}}
 			all[key] = a
 		}
 		a.time = min(a.time, r.time)
 		if r.revision > a.revision {
 			a.newest = map[string]row{}
 			a.revision = r.revision
-			a.snapshot = 0
+			a.file = 0
 		}
-		if r.revision == a.revision && r.snapshot >= a.newest[r.skill].snapshot {
+		if r.revision == a.revision && r.file >= a.newest[r.skill].file {
 			a.newest[r.skill] = r
-			a.snapshot = max(a.snapshot, r.snapshot)
+			a.file = max(a.file, r.file)
 		}
 	}
 	for r := range m.excluded {
@@ -104,10 +122,10 @@ func (m *model) answers() []*modelAnswer {
 		if !hasStored[key] {
 			a.time = min(a.time, r.time)
 		}
-		if a.isOlderThan(r.revision, r.snapshot) {
+		if a.isOlderThan(r.revision, r.file) {
 			a.newest = nil
 			a.revision = r.revision
-			a.snapshot = r.snapshot
+			a.file = r.file
 		}
 	}
 	return slices.Collect(maps.Values(all))
@@ -115,12 +133,12 @@ func (m *model) answers() []*modelAnswer {
 
 // moves returns the answer that has taken the place of each moved answer.
 func (m *model) moves(all []*modelAnswer) map[*modelAnswer]*modelAnswer {
-	isUnique := m.idUnique != nil && *m.idUnique
+	isUnique := m.isUnique()
 	successors := map[*modelAnswer]*modelAnswer{}
 	for _, a := range all {
 		newest := a
 		for _, other := range all {
-			isNewer := other.revision > newest.revision || (isUnique && newest.isOlderThan(other.revision, other.snapshot))
+			isNewer := other.revision > newest.revision || (isUnique && newest.isOlderThan(other.revision, other.file))
 			if other.id == a.id && other.time == a.time && isNewer {
 				newest = other
 			}
@@ -171,7 +189,7 @@ func idsLookUnique(all []*modelAnswer) bool {
 func (m *model) erase(student string) {
 	for a, successor := range m.moves(m.answers()) {
 		if successor.student == student {
-			marker := row{student: a.student, id: a.id, item: a.item, time: a.time, revision: successor.revision, snapshot: successor.snapshot}
+			marker := row{student: a.student, id: a.id, item: a.item, time: a.time, revision: successor.revision, file: successor.file}
 			m.excluded[marker] = true
 		}
 	}

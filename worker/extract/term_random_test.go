@@ -135,6 +135,9 @@ func (m *term) eraseStudent() {
 		return
 	}
 	student := m.truth.students[m.truth.chance.IntN(len(m.truth.students))]
+	if !slices.ContainsFunc(m.model.events(), func(event string) bool { return !strings.HasPrefix(event, student+" ") }) {
+		return // a wrong id_unique has given all answers to the student, so the erasure would delete the pipeline's stored answers
+	}
 	m.truth.erase(student)
 	m.model.erase(student)
 	m.erase(student)

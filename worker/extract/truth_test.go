@@ -31,11 +31,11 @@ type trueAnswer struct {
 }
 
 // rows renders an answer's current form, with one row for each skill.
-func (a *trueAnswer) rows(snapshot int) (rows []row) {
+func (a *trueAnswer) rows() (rows []row) {
 	for _, skill := range a.skills {
 		rows = append(rows, row{
 			student: a.student, id: a.id, item: a.item, school: a.school, skill: skill, grade: a.grade,
-			time: a.time, revision: a.revision, snapshot: snapshot,
+			time: a.time, revision: a.revision,
 		})
 	}
 	return rows
@@ -59,7 +59,7 @@ const (
 type row struct {
 	student, id, item, school, skill, grade string
 	time, revision                          int64
-	snapshot                                int // counts from 1; 0 in a log of changes
+	file                                    int // counts from 1
 }
 
 // truth generates a school's answers and their changes, and renders them as rows. It knows nothing of the product's rules.
@@ -73,7 +73,7 @@ type truth struct {
 
 	now, revision int64
 	ids           int
-	snapshots     int
+	files         int
 	counts        map[string]int // of each student's answers
 }
 
@@ -110,7 +110,7 @@ func (w *truth) write(a *trueAnswer) {
 		a.revision = w.revision
 	}
 	if !w.export.isSnapshot {
-		w.unsent = append(w.unsent, a.rows(0)...)
+		w.unsent = append(w.unsent, a.rows()...)
 	}
 }
 
@@ -227,9 +227,8 @@ func (w *truth) takeRows(isLate bool) []row {
 	rows := w.unsent
 	if w.export.isSnapshot {
 		isLate = false
-		w.snapshots++
 		for _, a := range w.exported() {
-			rows = append(rows, a.rows(w.snapshots)...)
+			rows = append(rows, a.rows()...)
 		}
 	}
 	w.chance.Shuffle(len(rows), func(a, b int) { rows[a], rows[b] = rows[b], rows[a] })
@@ -238,6 +237,10 @@ func (w *truth) takeRows(isLate bool) []row {
 		late = len(rows) / 10
 	}
 	w.unsent = slices.Clone(rows[:late])
+	w.files++
+	for k := range rows {
+		rows[k].file = w.files
+	}
 	return rows[late:]
 }
 

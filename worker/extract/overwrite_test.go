@@ -1,0 +1,133 @@
+package extract
+
+import (
+	"slices"
+	"testing"
+
+	"cohort/dataplane/featurelevel"
+)
+
+const doubledAnswersError = "these answers would count twice"
+
+// overwrite replaces the lake's only export.
+func (p *revisedSeries) overwrite(records ...[]record) {
+	p.t.Helper()
+	writeLakeFile(p.t, p.settings, 1, recordsAsCSV(slices.Concat(records...)))
+}
+
+// newRollingSeries returns a pipeline that has read an export with the first two weeks.
+func newRollingSeries(t *testing.T, updated string) *revisedSeries {
+	t.Helper()
+	p := newRevisedSeries(t, "lake", updated)
+	p.overwrite(week(1), week(2))
+	p.mustSucceed(p.runPipeline())
+	return p
+}
+
+func TestOverwrite_KeepsAndCountsExpiredAnswers(t *testing.T) {
+	t.Parallel()
+	for _, updated := range []string{"", "updated"} {
+		p := newRollingSeries(t, updated)
+		p.overwrite(week(2), week(3))
+		p.extract()
+
+		p.overwrite(week(3), week(4))
+		r := p.extract()
+
+		p.expectEvents(r, slices.Concat(week(1), week(2), week(3), week(4)))
+		p.expectResult(r, "keeps 320 stored answers that the source no longer has", true)
+	}
+}
+
+func TestOverwrite_NeedsPermissionBelowItsLevel(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.level = featurelevel.RepeatedExports - 1
+	p.overwrite(week(1), week(2))
+	p.extract()
+	p.overwrite(week(2), week(3))
+	_, err := p.tryExtract()
+	p.expectError(err, "no longer have 160 stored answers")
+
+	p.level = featurelevel.RepeatedExports
+
+	p.expectEvents(p.extract(), slices.Concat(week(1), week(2), week(3)))
+}
+
+func TestOverwrite_WinsWhateverItsRevision(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "updated")
+	p.overwrite(week(1), resent(mistagged(week(2))))
+	p.extract()
+
+	p.overwrite(week(2), week(3))
+
+	p.expectEvents(p.extract(), slices.Concat(week(1), week(2), week(3)))
+}
+
+func TestOverwrite_StopsOnceIfAnswersMayDouble(t *testing.T) {
+	t.Parallel()
+	for name, corrected := range map[string][]record{
+		"all IDs": edited(week(2), func(r *record) { r.ID += "x" }),
+		"one ID":  append(edited(week(2)[:1], func(r *record) { r.ID += "x" }), week(2)[1:]...),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newRollingSeries(t, "")
+			p.overwrite(corrected, week(3))
+			_, err := p.tryExtract()
+			p.expectError(err, doubledAnswersError)
+			p.expectError(err, "accept_gap")
+			p.expectError(err, "fresh=true")
+
+			p.settings.Source.AcceptGap = true
+			p.extract()
+			p.settings.Source.AcceptGap = false
+			lateAnswers := edited(week(2), func(r *record) { r.ID += "late" })
+			p.overwrite(corrected, lateAnswers, week(3), week(4))
+
+			_, err = p.tryExtract()
+			if err != nil {
+				t.Errorf("the run after the accepted gap: got %v, want no error", err)
+			}
+		})
+	}
+}
+
+func TestOverwrite_ContinuesAfterADeletedRowAndALateAnswer(t *testing.T) {
+	t.Parallel()
+	p := newRollingSeries(t, "")
+	late := week(2)[1]
+	late.ID = "late"
+	late.Item = "another"
+	late.Time++
+
+	p.overwrite(week(2)[:40], week(2)[41:], []record{late}, week(3))
+
+	p.expectEvents(p.extract(), slices.Concat(week(1), week(2), week(3), []record{late}))
+}
+
+func TestOverwrite_KeepsOnlyTheExpiredAnswersOfFailedRuns(t *testing.T) {
+	t.Parallel()
+	p := newRollingSeries(t, "")
+	broken := edited(week(4), func(r *record) { r.ID += "broken" })
+	p.overwrite(week(3), broken)
+	p.extract() // never validated
+
+	p.overwrite(week(4), week(5))
+
+	p.expectEvents(p.extract(), slices.Concat(week(1), week(2), week(3), week(4), week(5)))
+}
+
+func TestOverwrite_WarnsOfSecondTries(t *testing.T) {
+	t.Parallel()
+	p := newRollingSeries(t, "updated")
+	retried := edited(resent(week(2)), func(r *record) {
+		r.Correct = !r.Correct
+		r.Time += 60
+	})
+
+	p.overwrite(week(1), retried)
+
+	p.expectResult(p.extract(), "in 160 answers, a newer record has both a later time and another outcome", true)
+}
