@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -177,7 +176,9 @@ func TestGate_ReportsValueBeyondThreshold(t *testing.T) {
 			}), nil, "duplicates", []string{"duplicates 0.100 is above 0.05: 100 of 1,000 events kept that equal another one"},
 		},
 		"repeated-exports": {
-			nil, slices.Concat(log(1000), log(1000)), nil, "duplicates", []string{`see "Nightly snapshots"`},
+			nil, edit(1000, func(_ int, e *dataplane.Event) {
+				*e = dataplane.Event{Student: e.Student, ID: "1", Item: "i", Skill: "s", Time: e.Time}
+			}), nil, "duplicates", []string{`see "Nightly snapshots"`},
 		},
 		"constant-time": {
 			nil, edit(1000, func(_ int, e *dataplane.Event) {
