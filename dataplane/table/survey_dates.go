@@ -158,9 +158,16 @@ func (r *Reader) surveyDates(ctx context.Context, f decode.File) {
 	s.searchedDates = true
 	names := r.FileNames()
 	found := findDateColumns(ctx, &f, names, unmappedColumns(s.headerOf(ctx, f), names))
+	if r.builtIns[schema.FieldTime] == schema.ColumnRow { // this is the advice for a constant time, so do not advise the reverse
+		found = slices.DeleteFunc(found, func(c sampledColumn) bool { return c.isConstant() })
+	}
 	if len(found) > 0 {
 		s.unusedDates = found[0].name
 	}
+}
+
+func (c *sampledColumn) isConstant() bool {
+	return !slices.ContainsFunc(c.values, func(text string) bool { return text != c.values[0] })
 }
 
 // headerOf returns the column names of the first file, which is f.

@@ -17,6 +17,12 @@ func TestWarnOfConstantTime_AdvisesRowNumbers(t *testing.T) {
 	p.mustSucceed(err)
 	p.expectResult(r, advice, true)
 
+	byRow := *p
+	byRow.settings.Columns.Time = "$row"
+	r, err = byRow.readFile(stagekind.Import, constant)
+	p.mustSucceed(err)
+	p.expectResult(r, "unused column", false)
+
 	constant[0].Time++
 	r, err = p.readFile(stagekind.Import, constant)
 	p.mustSucceed(err)
