@@ -72,6 +72,8 @@ type program struct {
 	lines  *slog.Logger // receives all stderr messages if the process logs JSON; nil for plain text
 	disk   durable.Disk // stores the saved logins
 
+	overriddenFlags []string // see call.overridden
+
 	clients      []*client.Client // closed when Main returns
 	unresponsive sync.Map         // addresses that were already reported as unresponsive
 	tooOld       sync.Once        // prints the warning about a newer cluster
@@ -105,6 +107,7 @@ func (p *program) run(ctx context.Context, call *call) error {
 	if err := p.fillUnsetFlags(call); err != nil {
 		return err
 	}
+	p.overriddenFlags = call.overridden
 	app := &cli.App{
 		Name: "cohort", Commands: p.commands(), HideHelp: true, HideVersion: true,
 		Writer: p.err, ErrWriter: p.err, DisableSliceFlagSeparator: true,
@@ -121,6 +124,7 @@ func (p *program) readCommonFlags(c *cli.Context, formats []string) error {
 		return usagef("--output %q is unknown; known: %s", p.format, strings.Join(formats, ", "))
 	}
 	p.color = !c.Bool("no-color") && p.env["NO_COLOR"] == "" && p.terminal()
+	p.warnOfOverriddenFlags()
 	return nil
 }
 

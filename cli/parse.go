@@ -22,6 +22,8 @@ type call struct {
 	flags []givenFlag
 	args  []string
 	help  bool
+
+	overridden []string // names of the flags that had several values, of which only the last is used
 }
 
 // givenFlag is a flag that the user supplied. origin is the environment variable or file that it came from, or empty for
@@ -235,6 +237,9 @@ func (c *call) check() error {
 		if err := c.checkFlag(&c.flags[k]); err != nil {
 			return err
 		}
+	}
+	if err := c.mergeRepeatedFlags(); err != nil {
+		return err
 	}
 	return c.checkArgs()
 }

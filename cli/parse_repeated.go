@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// mergeRepeatedFlags leaves one value for each flag that is not repeatable. The flags must have passed checkFlag.
+func (c *call) mergeRepeatedFlags() error {
+	var merged []givenFlag
+	for _, given := range c.flags {
+		flag := flagOf(c.leaf(), given.name)
+		earlier := slices.IndexFunc(merged, func(g givenFlag) bool { return slices.Contains(flag.Names(), g.name) })
+		if _, isRepeatable := flag.(*cli.StringSliceFlag); isRepeatable || earlier < 0 {
+			merged = append(merged, given)
+			continue
+		}
+		first := &merged[earlier]
+		name := flag.Names()[0]
+		switch {
+		case isSameValue(flag, *first, given):
+		case takesList(flag):
+			first.value = joinLists(first.value, given.value)
+		case slices.Contains([]string{"file", "forgotten", "role"}, name): // a dropped value would leave data or grant access
+			return usagef("--%s takes one value, but got both %q and %q: pass it only once", name, first.value, given.value)
+		default:
+			*first = given
+			if !slices.Contains(c.overridden, name) {
+				c.overridden = append(c.overridden, name)
+			}
+		}
+	}
+	c.flags = merged
+	return nil
+}
+
+func isSameValue(flag cli.Flag, a, b givenFlag) bool {
+	if _, isSwitch := flag.(*cli.BoolFlag); isSwitch {
+		return isSwitchedOn(a) == isSwitchedOn(b)
+	}
+	return a.value == b.value
+}
+
+func isSwitchedOn(g givenFlag) bool {
+	isOn, _ := strconv.ParseBool(g.value) // checkFlag has checked it
+	return isOn || !g.set
+}
+
+// takesList reports whether the help of a flag promises a comma-separated list.
+func takesList(flag cli.Flag) bool {
+	text, ok := flag.(*cli.StringFlag)
+	return ok && (strings.Contains(text.Usage, "comma-separated") || strings.Contains(text.Usage, "separated by commas"))
+}
+
+// joinLists returns the distinct, non-empty elements of two comma-separated lists.
+func joinLists(a, b string) string {
+	var elements []string
+	for element := range strings.SplitSeq(a+","+b, ",") {
+		if element != "" && !slices.Contains(elements, element) {
+			elements = append(elements, element)
+		}
+	}
+	return strings.Join(elements, ",")
+}
+
+// warnOfOverriddenFlags omits the flags' values, which may be secret.
+func (p *program) warnOfOverriddenFlags() {
+	for _, name := range p.overriddenFlags {
+		p.inform("warning: --%s was given several values, and only the last is used", name)
+	}
+}
