@@ -144,7 +144,7 @@ func (p *program) tokenListCommand() *cli.Command {
 			if t.Node != "" {
 				role = strings.TrimSpace("join as " + string(t.Node) + " " + t.NodeID)
 			}
-			return []string{t.ID, t.Name, role, expiryText(t.Expires), t.By}
+			return []string{t.ID, oneLine(t.Name), oneLine(role), expiryText(t.Expires), oneLine(t.By)}
 		})
 	})
 }
