@@ -66,6 +66,8 @@ type ForgottenVersion struct {
 	WeightsHash string `json:"weights_sha256"`
 	// SameAs is a remaining version that has the same weights, although it was trained without the student.
 	SameAs int `json:"same_as,omitempty"`
+	// SameAsModel is the model of the version SameAs, if that is another model.
+	SameAsModel string `json:"same_as_model,omitempty"`
 }
 
 // CurrentVersion is a version that was trained without the erased student. Anyone with its data and the mask key can

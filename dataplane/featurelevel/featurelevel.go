@@ -424,6 +424,9 @@ const (
 	WorkerHistories = 28
 	// OrderedReleases keeps a run from replacing the version of a later run of its pipeline.
 	OrderedReleases = 28
+	// SparedWeights makes an erasure keep the weights of a version that was trained without the student, even if an affected
+	// version has equal weights.
+	SparedWeights = 28
 	// CancelledRollouts makes the stop of a job cancel its rollout, if no traffic has moved.
 	CancelledRollouts = 28
 	// PostponedAdvice makes a postponed job without a schedule name the command that completes it.

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // erase removes the state's references to data of erased students. It skips unfinished jobs, which may still read that
@@ -32,7 +33,9 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 	}
 
 	for _, v := range listRecords[wire.ModelVersion](nil, t.Txn, tableVersions, "id") {
-		if versionInUse(t.Txn, v) != "" { // keep weights that an erased version shares with a version in use
+		// An erased version may share its weights with a version that is in use, or whose weights the command did not drop.
+		isSpared := v.HasWeights() && t.level() >= featurelevel.SparedWeights
+		if isSpared || versionInUse(t.Txn, v) != "" {
 			delete(c.Replaced, v.Weights)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Two datasets may become identical once a student is erased. All replicas must then keep the same record.
@@ -44,5 +45,27 @@ func TestErase_KeepsWeightsSharedWithProductionVersion(t *testing.T) {
 	current, _ := l.s.Read().Version(nil, rasch, 2)
 	if old.HasWeights() || current.Weights != weights {
 		t.Errorf("the old version has %q, the one in production %q", old.Weights, current.Weights)
+	}
+}
+
+// The leader may have searched before the second version was registered.
+func TestErase_KeepsWeightsSharedWithUnusedVersion(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[int]bool{featurelevel.SparedWeights - 1: false, featurelevel.SparedWeights: true} {
+		l := registryAt(t, level)
+		weights := strings.Repeat("a", 64)
+		l.version("once", weights, asIs)
+		l.submit("again", l.lifeOf(weights)...)
+		token := l.place(false, on("again/evaluate/0", "a"))
+		l.must(wire.CmdTaskResult, wire.TaskResult{Task: "again/evaluate/0", Token: token, Evaluation: l.found("again", weights)})
+		token = l.place(false, on("again/register/0", "a"))
+		l.must(wire.CmdTaskResult, wire.TaskResult{Task: "again/register/0", Token: token, Version: signedAs("another manifest", weights)})
+		l.must(wire.CmdErase, wire.Erase{
+			Replaced: map[string]string{weights: ""}, Learned: []wire.LearnedVersion{{Model: rasch, Version: 1, DropWeights: true}},
+		})
+		second, _ := l.s.Read().Version(nil, rasch, 2)
+		if got := second.HasWeights(); got != want {
+			t.Errorf("level %d: version 2 has weights: %t, want %t", level, got, want)
+		}
 	}
 }

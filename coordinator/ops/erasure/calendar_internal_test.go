@@ -80,6 +80,15 @@ func (c *calendar) extractDataset(item string) string {
 
 // startRun submits a regular run that will train the given weights. The returned function finishes it, and promotes its version.
 func (c *calendar) startRun(weightsName string) (finish func()) {
+	register := c.startCandidate(calendarModel, weightsName)
+	return func() {
+		register()
+		c.apply(wire.CmdPromote, wire.Promote{Model: calendarModel, Version: c.model().Versions, Stage: wire.Production})
+	}
+}
+
+// startCandidate is like startRun, but it promotes nothing.
+func (c *calendar) startCandidate(model, weightsName string) (finish func()) {
 	job := fmt.Sprint("weekly-", c.State.Read().Index())
 	dataset := c.extractDataset(job)
 	weights := c.store(weightsName)
@@ -87,12 +96,12 @@ func (c *calendar) startRun(weightsName string) (finish func()) {
 	c.apply(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: job, Name: "weekly", Spec: calendarJob}, Stages: []wire.Stage{
 		{Name: "train", Kind: stagekind.Noop, Tasks: 1, Inputs: map[string]string{"dataset": dataset}},
 		{
-			Name: "evaluate", Kind: stagekind.Evaluate, Tasks: 1, Settings: c.encode(wire.EvaluateSettings{Name: calendarModel}),
-			Inputs: map[string]string{"dataset": dataset, "weights": weights, "production": wire.ModelInput + calendarModel},
+			Name: "evaluate", Kind: stagekind.Evaluate, Tasks: 1, Settings: c.encode(wire.EvaluateSettings{Name: model}),
+			Inputs: map[string]string{"dataset": dataset, "weights": weights, "production": wire.ModelInput + model},
 		},
 		{
 			Name: "register", Kind: stagekind.Register, Tasks: 1, Inputs: inputs,
-			Settings: c.encode(wire.RegisterSettings{Name: calendarModel, Evaluation: "evaluate"}),
+			Settings: c.encode(wire.RegisterSettings{Name: model, Evaluation: "evaluate"}),
 		},
 	}})
 	return func() {
@@ -101,11 +110,10 @@ func (c *calendar) startRun(weightsName string) (finish func()) {
 		evaluation := &wire.Evaluation{Candidate: weights, BaselineWeights: evaluate.Resolved["production"]}
 		c.finishStage(job, "evaluate", wire.TaskResult{Evaluation: evaluation})
 		spec := jobfile.DefaultSpec()
-		manifest := c.store(wire.ModelManifest{Model: calendarModel, Weights: weights, Dataset: dataset, Spec: spec.Model, Train: spec.Train})
-		version := &wire.ModelVersion{Model: calendarModel, Manifest: manifest, Weights: weights, WeightsHash: weightsName, Key: c.key.ID}
+		manifest := c.store(wire.ModelManifest{Model: model, Weights: weights, Dataset: dataset, Spec: spec.Model, Train: spec.Train})
+		version := &wire.ModelVersion{Model: model, Manifest: manifest, Weights: weights, WeightsHash: weightsName, Key: c.key.ID}
 		version.Signature = ed25519.Sign(c.Sign, wire.SignedText(manifest))
 		c.finishStage(job, "register", wire.TaskResult{Version: version, Outputs: map[string]string{"manifest": manifest}})
-		c.apply(wire.CmdPromote, wire.Promote{Model: calendarModel, Version: c.model().Versions, Stage: wire.Production})
 	}
 }
 

@@ -67,9 +67,7 @@ func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenS
 	for _, m := range models {
 		cleaned := wire.CleanedModel{Model: m.Name}
 		for _, old := range m.Forgotten {
-			cleaned.Forgotten = append(cleaned.Forgotten, wire.ForgottenVersion{
-				Version: old.Version, WeightsHash: old.WeightsHash, SameAs: findSameWeights(v, old),
-			})
+			cleaned.Forgotten = append(cleaned.Forgotten, describeErasedVersion(v, old))
 		}
 		if m.Current != nil && !m.Current.Starter && current[m.Name] == nil { // the starter has no training to describe
 			if current[m.Name], err = s.describeVersion(ctx, v, m.Current); err != nil {

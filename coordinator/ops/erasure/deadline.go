@@ -22,18 +22,25 @@ func (f *finder) keepsWeights(version *wire.ModelVersion, l wire.LearnedVersion)
 	return retrain.KeepsWeights(f.view, &changed, f.now.UnixMilli())
 }
 
-// findSameWeights returns a version that still has the weights of an erased version, or 0. Training produces equal weights if the
-// erased students were only in the test set.
-func findSameWeights(v *state.View, erased *wire.ModelVersion) int {
+// describeErasedVersion returns a certificate's entry for an erased version, which names a version that still has its weights.
+// Training produces equal weights if the erased students were only in the test set.
+func describeErasedVersion(v *state.View, erased *wire.ModelVersion) wire.ForgottenVersion {
+	entry := wire.ForgottenVersion{Version: erased.Version, WeightsHash: erased.WeightsHash}
 	if v.Level() < featurelevel.RoutineErasure {
-		return 0
+		return entry
 	}
-	for _, other := range v.Versions(nil, erased.Model) {
-		if other.HasWeights() && other.WeightsHash == erased.WeightsHash {
-			return other.Version
+	for _, other := range v.AllVersions() {
+		if !other.HasWeights() || other.WeightsHash != erased.WeightsHash {
+			continue
 		}
+		entry.SameAs = other.Version
+		if other.Model == erased.Model {
+			entry.SameAsModel = ""
+			break
+		}
+		entry.SameAsModel = other.Model
 	}
-	return 0
+	return entry
 }
 
 // countErasedStudents returns the number of erased students on whom a version is known to be trained.

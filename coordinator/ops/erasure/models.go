@@ -37,7 +37,11 @@ func (f *finder) findAffectedVersions(ctx context.Context) error {
 			l.DropWeights = false
 			f.keptWeights[v.Weights] = true
 		}
-		if (v.Remaining == nil && l.Remaining == nil) || (v.Remaining != nil && len(l.Students) == 0 && !l.DropWeights) {
+		isUnaffected := v.Remaining == nil && l.Remaining == nil
+		if isUnaffected && f.view.Level() >= featurelevel.SparedWeights {
+			f.keptWeights[v.Weights] = true
+		}
+		if isUnaffected || (v.Remaining != nil && len(l.Students) == 0 && !l.DropWeights) {
 			continue
 		}
 		f.found.Learned = append(f.found.Learned, l)
