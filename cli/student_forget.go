@@ -171,7 +171,7 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 	if err := checkAllSeen(found); err != nil && !c.Bool("unseen") {
 		return nil, err
 	}
-	if text := describeAllUnseen(found); text != "" {
+	if text := describeUnseen(found); text != "" {
 		p.inform("warning: %s", text)
 	}
 	for _, s := range found {
@@ -184,7 +184,17 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 		}
 		return ids, nil
 	}
-	for k, s := range found[:min(len(found), maxNamedStudents)] {
+	p.err.printf("%s%s", previewFound(ids, found), deadlineNotice(preview.Deadline))
+	if !p.confirm(c.Context, "Erase this data permanently?") {
+		return nil, cmp.Or[error](c.Err(), &exitError{code: exitFailed, text: "nothing was erased"})
+	}
+	return ids, nil
+}
+
+// previewFound describes the data of the first and the last students, in one line each. ids has their full IDs.
+func previewFound(ids []string, found []wire.FoundStudent) string {
+	var lines []string
+	for k, s := range found {
 		text := fmt.Sprintf("%s: %d attempts, and answers in %d datasets", ids[k], s.Attempts, len(s.Datasets))
 		if s.OnlyInUploads {
 			text = ids[k] + ": only rows in uploaded files"
@@ -192,16 +202,13 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 		if s.Forgotten {
 			text = ids[k] + " has already been erased"
 		}
-		p.err.printf("%s\n", text)
+		lines = append(lines, text)
 	}
-	if len(found) > maxNamedStudents {
-		p.err.printf("...\n%s\n", summariseFound(found))
+	if len(lines) > maxNamedStudents {
+		lines = slices.Replace(lines, previewedStudents, len(lines)-previewedStudents, "...")
+		lines = append(lines, summariseFound(found))
 	}
-	p.err.printf("%s", deadlineNotice(preview.Deadline))
-	if !p.confirm(c.Context, "Erase this data permanently?") {
-		return nil, cmp.Or[error](c.Err(), &exitError{code: exitFailed, text: "nothing was erased"})
-	}
-	return ids, nil
+	return strings.Join(lines, "\n") + "\n"
 }
 
 // awaitErasure waits until the students' data is gone from every disk.

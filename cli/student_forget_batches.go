@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
@@ -81,14 +80,18 @@ func isUnseen(s wire.FoundStudent) bool {
 	return s.Attempts == 0 && len(s.Datasets) == 0 && !s.OnlyInUploads && !s.Forgotten
 }
 
-// checkAllSeen returns an error that names the students without data, if there are any.
-func checkAllSeen(found []wire.FoundStudent) error {
-	var unseen []string
+func listUnseen(found []wire.FoundStudent) (unseen []string) {
 	for _, s := range found {
 		if isUnseen(s) {
 			unseen = append(unseen, s.Student)
 		}
 	}
+	return unseen
+}
+
+// checkAllSeen returns an error that names the students without data, if there are any.
+func checkAllSeen(found []wire.FoundStudent) error {
+	unseen := listUnseen(found)
 	switch len(unseen) {
 	case 0:
 		return nil
@@ -102,17 +105,20 @@ func checkAllSeen(found []wire.FoundStudent) error {
 		groupDigits(len(unseen)), plural(len(found), "student"), quoteFirstNames(unseen))}
 }
 
-// describeAllUnseen returns a warning if no student has data or has been erased, and otherwise "". A list with the wrong
-// kind of IDs has this result.
-func describeAllUnseen(found []wire.FoundStudent) string {
-	if slices.ContainsFunc(found, func(s wire.FoundStudent) bool { return !isUnseen(s) }) {
+// describeUnseen returns a warning that names the students without data, or "" if there are none. It names all of them, because
+// a repeated command cannot tell them from the students whose data was erased.
+func describeUnseen(found []wire.FoundStudent) string {
+	const advice = ". If you expected data, check that your application uses the same IDs"
+	unseen := listUnseen(found)
+	switch len(unseen) {
+	case 0:
 		return ""
+	case 1:
+		return fmt.Sprintf("the student ID %q has no data", unseen[0]) + advice
+	case len(found):
+		return fmt.Sprintf("none of the %s has any data: %s", plural(len(found), "student ID"), quoteNames(unseen, len(unseen))) + advice
 	}
-	subject := fmt.Sprintf("none of the %s has any data", plural(len(found), "student ID"))
-	if len(found) == 1 {
-		subject = fmt.Sprintf("the student ID %q has no data", found[0].Student)
-	}
-	return subject + ". If you expected data, check that your application uses the same IDs"
+	return fmt.Sprintf("%s have no data: %s", plural(len(unseen), "student ID"), quoteNames(unseen, len(unseen))) + advice
 }
 
 // summariseFound describes the data of many students in one line.

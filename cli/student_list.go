@@ -13,10 +13,10 @@ import (
 
 const (
 	maxStudentListBytes = 256 << 20
-	// previewedStudents is the number of IDs that are shown as they were read.
-	previewedStudents = 5
 	// maxNamedStudents is the number of students above which messages summarise them.
 	maxNamedStudents = 10
+	// previewedStudents is the number of students that a preview shows at each end of a longer list.
+	previewedStudents = maxNamedStudents / 2
 )
 
 // studentListFlags returns the flags that readStudentList reads.
@@ -62,7 +62,7 @@ func (p *program) readStudentList(c *cli.Context) ([]string, error) {
 	if len(list.ids) == 0 {
 		return nil, usagef("%s has no student IDs", name)
 	}
-	p.inform("read %s from %s: %s", plural(len(list.ids), "student ID"), name, quoteNames(list.ids, previewedStudents))
+	p.inform("read %s from %s: %s", plural(len(list.ids), "student ID"), name, previewIDs(list.ids))
 	return list.ids, nil
 }
 
@@ -90,6 +90,14 @@ func (p *program) readFileOrStdin(ctx context.Context, path string) (name string
 		return "", nil, tooLargeError("stdin", maxStudentListBytes)
 	}
 	return "stdin", text.Bytes(), err
+}
+
+// previewIDs lists the first and the last IDs. A footer or a second table shows at the end of a list.
+func previewIDs(ids []string) string {
+	if len(ids) <= maxNamedStudents {
+		return quoteFirstNames(ids)
+	}
+	return quoteFirstNames(ids[:previewedStudents]) + ", ..., " + quoteFirstNames(ids[len(ids)-previewedStudents:])
 }
 
 // quoteFirstNames lists up to maxNamedStudents names, and counts the others.

@@ -123,3 +123,27 @@ func TestMissingCertificates_ExitWithConflictWhilePending(t *testing.T) {
 		t.Errorf("exit code = %d, want %d", got, exitConflict)
 	}
 }
+
+func TestPreviewIDs_ShowsBothEnds(t *testing.T) {
+	t.Parallel()
+	for ids, want := range map[string]string{
+		"abcdefg":     `"a", "b", "c", "d", "e", "f", "g"`,
+		"abcdefghijk": `"a", "b", "c", "d", "e", ..., "g", "h", "i", "j", "k"`,
+	} {
+		if got := previewIDs(strings.Split(ids, "")); got != want {
+			t.Errorf("preview = %s, want %s", got, want)
+		}
+	}
+}
+
+func TestPreviewFound_ShowsBothEnds(t *testing.T) {
+	t.Parallel()
+	ids := strings.Split("abcdefghijkl", "")
+	got := ""
+	for line := range strings.Lines(previewFound(ids, make([]wire.FoundStudent, len(ids)))) {
+		got += line[:1]
+	}
+	if want := "abcde.hijkl1"; got != want {
+		t.Errorf("first characters of the lines = %q, want %q", got, want)
+	}
+}
