@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,6 +33,9 @@ var doubtfulLists = []struct{ name, text, column, wantErr string }{
 	{name: "quoted header", text: "\"x\"\n\"ada@x.org\"\n", wantErr: "line 1"},
 	{name: "title", text: "Our leavers\nada\nben\n", wantErr: "line 1"},
 	{name: "repeated header", text: "student\nada\nStudent\nben\n", wantErr: "line 3"},
+	{name: "second list", text: "student\nu1\nu2\n\nStaying\nu3\n", wantErr: "row 5 may be a note"},
+	{name: "second table", text: "student,form\nu1,8c\n\nu2,8d\n", wantErr: "row 3 is empty"},
+	{name: "subtotal", text: "form;student\n8c;4\n8c;9\n8c Anzahl;2\n8d;11\n", wantErr: "row 4 may have a total"},
 	{name: "role instead of a header", text: "4,student\n7,admin\n", wantErr: "--column"},
 	{name: "column name with a digit", text: "auth0_id\na4\nb7\n", wantErr: "line 1"},
 	{name: "code above numbers", text: "Column1\n4\n7\n", wantErr: "line 1"},
@@ -81,7 +85,7 @@ func TestParseStudentList_RejectsHiddenRows(t *testing.T) {
 	expectRejection(t, err, `row 3 of the sheet "Sheet1"`)
 }
 
-func TestDescribeAllUnseen_WarnsOnlyIfNoStudentIsKnown(t *testing.T) {
+func TestDescribeUnseen_NamesEveryIDWithoutData(t *testing.T) {
 	t.Parallel()
 	unseen := wire.FoundStudent{Student: "ada"}
 	for _, test := range []struct {
@@ -89,13 +93,16 @@ func TestDescribeAllUnseen_WarnsOnlyIfNoStudentIsKnown(t *testing.T) {
 		found []wire.FoundStudent
 		want  string
 	}{
-		{name: "one unseen", found: []wire.FoundStudent{unseen}, want: `the student ID "ada" has no data`},
-		{name: "all unseen", found: []wire.FoundStudent{unseen, unseen}, want: "none of the 2 student IDs has any data"},
-		{name: "one with data", found: []wire.FoundStudent{unseen, {Attempts: 1}}},
-		{name: "one already erased", found: []wire.FoundStudent{unseen, {Forgotten: true}}},
+		{name: "none unseen", found: []wire.FoundStudent{{Attempts: 1}, {Forgotten: true}}},
+		{name: "one unseen", found: []wire.FoundStudent{unseen, {Attempts: 1}}, want: `the student ID "ada" has no data`},
+		{name: "all unseen", found: []wire.FoundStudent{unseen, unseen}, want: `none of the 2 student IDs has any data: "ada", "ada"`},
+		{
+			name: "many unseen", found: append(slices.Repeat([]wire.FoundStudent{unseen}, 12), wire.FoundStudent{Forgotten: true}),
+			want: `12 student IDs have no data: "ada"` + strings.Repeat(`, "ada"`, 11),
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got, _, _ := strings.Cut(describeAllUnseen(test.found), ".")
+			got, _, _ := strings.Cut(describeUnseen(test.found), ".")
 			if got != test.want {
 				t.Errorf("warning begins with %q, want %q", got, test.want)
 			}

@@ -47,7 +47,8 @@ type Reader struct {
 	spans  []span
 	fields [][]byte
 	row    int64
-	width  int // number of fields of the last row that was read
+	empty  int64 // number of empty lines that were skipped
+	width  int   // number of fields of the last row that was read
 
 	backslashed, doubled int // number of backslash escapes and doubled quotes seen so far
 }
@@ -67,6 +68,9 @@ func NewReader(in io.Reader, d Dialect, maxRowBytes int) *Reader {
 // Row returns the 1-based number of the row that Next returned last. Empty lines are not counted.
 func (r *Reader) Row() int64 { return r.row }
 
+// EmptyLines returns the number of empty lines above the row that Next returned last.
+func (r *Reader) EmptyLines() int64 { return r.empty }
+
 // Next returns the fields of the next row. They are valid until the next call. The error is io.EOF
 // after the last row.
 func (r *Reader) Next() ([][]byte, error) {
@@ -85,6 +89,7 @@ func (r *Reader) Next() ([][]byte, error) {
 		case whole && size == 0: // nothing is left
 			return nil, r.failed
 		case whole && len(r.spans) == 0 && fault == nil: // an empty line
+			r.empty++
 		case whole:
 			r.row++
 			if fault == nil && size > r.maxRowBytes {

@@ -136,6 +136,7 @@ type sheetRows struct {
 	ahead        []sheetRow // rows that were read ahead to find the header
 	above        []sheetRow // rows above the header
 	width        int        // number of columns; 0 until the header is known
+	beyond       []string   // the current row's cells to the right of the last column; set only for File.SingleTable
 	row          int64
 	headerRow    int64 // 1-based number of the header row
 }
@@ -255,6 +256,9 @@ func (r *sheetRows) next() (_ [][]byte, err error) {
 	}
 	if missing := r.width - len(row); missing > 0 {
 		row = append(row, make([][]byte, missing)...)
+	}
+	if r.file.SingleTable {
+		r.beyond = textsOf(row[r.width:])
 	}
 	return row[:r.width], nil
 }

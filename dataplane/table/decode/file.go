@@ -32,8 +32,9 @@ type File struct {
 	RawPoints bool
 
 	// SingleTable rejects a file that may hold more than the table that its author sees: an archive with several files, or a
-	// workbook with hidden rows, a hidden or zero-padded student column or data in several sheets. It also rejects IDs above the
-	// header, and a last row of totals. The caller must name the columns, and must not pass their positions.
+	// workbook with hidden rows, a filter, a hidden or zero-padded student column or data in several sheets. It also rejects IDs
+	// above the header, and a table that fails idtable.Check. That error follows the last row, so the caller must read all rows
+	// before it uses any. The caller must name the columns, and must not pass their positions.
 	SingleTable bool
 
 	aboveHeader [][]string // the rows above the table's header

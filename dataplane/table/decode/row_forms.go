@@ -44,6 +44,9 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	if t.file.Rules.Before(schema.FormRules) {
 		return t.addRow(row)
 	}
+	if err := t.noteBlockRow(row); err != nil {
+		return err
+	}
 	row = t.fitWidth(row)
 	switch {
 	case isBlank(row):

@@ -1,13 +1,13 @@
 package decode
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/format/excel"
 	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/idtable"
 	"cohort/dataplane/table/listing"
 	"cohort/dataplane/table/schema"
 )
@@ -40,7 +40,19 @@ func (f *File) checkSingleSheet(book *excel.Rows) (sheet excel.Visibility, err e
 		return sheet, f.fault("the sheets %q and %q both have data, and only one may be meant: copy the list into a new workbook",
 			sheets[0].Sheet, sheets[1].Sheet)
 	}
-	return sheet, nil
+	return sheet, f.checkUnfiltered(book)
+}
+
+// checkUnfiltered returns an error if a workbook stores a filter criterion.
+func (f *File) checkUnfiltered(book *excel.Rows) error {
+	hasFilter, err := book.HasFilter()
+	if err != nil {
+		return f.fault("%v", err)
+	}
+	if hasFilter {
+		return f.fault("the workbook stores a filter or a filter view, so only some rows may be meant: %s", copyVisibleCells)
+	}
+	return nil
 }
 
 // checkVisibleStudents returns an error if the student column of a sheet is hidden, or shows other IDs than it stores.
@@ -99,23 +111,35 @@ func (f *File) checkAboveHeader(header []string, names [schema.NumFields]string)
 	return nil
 }
 
-// noteLastRow records whether a row has both a label such as "Total" and a value in the student column.
-func (t *tableDecoder) noteLastRow(row [][]byte, studentColumn int) {
-	isLabel := func(cell []byte) bool { return classifyCell(cell) != noSummary }
-	student := bytes.TrimSpace(row[studentColumn])
-	if len(student) == 0 {
-		return
-	}
-	t.totalsRow = 0
-	if !isLabel(student) && slices.ContainsFunc(row, isLabel) {
-		t.totalsRow = t.rows.number()
-	}
-}
-
-// checkLastRow returns an error if the last value in the student column may be a count or a sum.
-func (t *tableDecoder) checkLastRow() error {
-	if t.totalsRow == 0 {
+// noteBlockRow records a row for checkBlock. It returns an error for an additional header.
+func (t *tableDecoder) noteBlockRow(row [][]byte) error {
+	if !t.file.SingleTable {
 		return nil
 	}
-	return t.file.fault("row %d may have a total instead of a student ID: delete this row, or save only the IDs", t.totalsRow)
+	number := t.rows.number()
+	cells := textsOf(row)
+	switch rows := t.rows.(type) {
+	case textRows:
+		number += rows.EmptyLines() // as a spreadsheet or an editor counts
+	case *sheetRows:
+		cells = append(cells, rows.beyond...)
+	}
+	if t.isHeader(t.fitWidth(row)) {
+		return t.file.fault("row %d is another header, so the IDs below it may not be meant: %s", number, idtable.Advice)
+	}
+	isLabel := func(cell []byte) bool { return classifyCell(cell) != noSummary }
+	t.block = append(t.block, idtable.Row{Number: number, Cells: cells, HasTotalLabel: slices.ContainsFunc(row, isLabel)})
+	return nil
+}
+
+// checkBlock returns an error unless the recorded rows are one unbroken block of students.
+func (t *tableDecoder) checkBlock() error {
+	columns := t.places[schema.FieldStudent]
+	if len(t.block) == 0 || len(columns) != 1 {
+		return nil
+	}
+	if err := idtable.Check(t.header, t.block, columns[0]); err != nil {
+		return t.file.fault("%v", err)
+	}
+	return nil
 }

@@ -82,6 +82,9 @@ func TestSingleTable_ReadsPlainFiles(t *testing.T) {
 		"empty second sheet":    plain,
 		"other column hidden":   rosterWorkbook(t, func(f *excelize.File) error { return f.SetColVisible("Sheet1", "A", false) }),
 		"archive of one file":   archiveOfCopies(t, plain, "a.xlsx", "__MACOSX/._a.xlsx"),
+		"filter buttons":        rosterWorkbook(t, func(f *excelize.File) error { return f.AutoFilter("Sheet1", "A1:B3", nil) }),
+		"title and empty lines": []byte("Leavers\n\nstudent,class\nada,7a\nben,7b\n\n,\n"),
+		"list with empty lines": []byte("student\nada\n\nben\n"),
 		"title":                 []byte("Leavers 2026,\nstudent,class\nada,7a\nben,7b\n"),
 		"label in a middle row": []byte("student,course\nada,Media\nben,Latin\n"),
 		"unnamed first column":  []byte(";student\n0;ada\n1;ben\n"),
@@ -111,6 +114,9 @@ func TestSingleTable_RejectsFilesThatAnImportReads(t *testing.T) {
 		style, err := f.NewStyle(&excelize.Style{CustomNumFmt: new("0000")})
 		return errors.Join(err, f.SetCellValue("Sheet1", "B2", 7), f.SetCellStyle("Sheet1", "B2", "B2", style))
 	})
+	criterion := rosterWorkbook(t, func(f *excelize.File) error {
+		return f.AutoFilter("Sheet1", "A1:B3", []excelize.AutoFilterOptions{{Column: "A", Expression: "x == 7a"}})
+	})
 	for _, test := range []struct {
 		name    string
 		data    []byte
@@ -119,6 +125,7 @@ func TestSingleTable_RejectsFilesThatAnImportReads(t *testing.T) {
 		{name: "hidden row", data: filtered, wantErr: "row 3"},
 		{name: "hidden row in an archive", data: archiveOfCopies(t, filtered, "a.xlsx"), wantErr: "row 3"},
 		{name: "hidden row in a gzip file", data: compressWithGzip(t, filtered), wantErr: "row 3"},
+		{name: "filter without hidden rows", data: criterion, wantErr: "stores a filter"},
 		{name: "hidden student column", data: hiddenColumn, wantErr: `column "student"`},
 		{name: "two sheets", data: twoSheets, wantErr: `"Sheet1" and "Sheet2"`},
 		{name: "hidden sheet", data: hiddenSheet, wantErr: `hidden sheet "Sheet2"`},
@@ -150,8 +157,28 @@ func TestSingleTable_DoesNotSuggestColumnPositions(t *testing.T) {
 	}
 }
 
-func TestSingleTable_RejectsALastRowOfTotals(t *testing.T) {
+func TestSingleTable_RejectsBrokenBlocks(t *testing.T) {
 	t.Parallel()
-	_, err := scanStudentColumn(t, []byte("name,student\nAda,251\nBen,252\nTotal,2\n,\n"), true)
-	logtest.MustFail(t, err, "row 4 may have a total")
+	withRow := func(cell string, values ...string) []byte {
+		return rosterWorkbook(t, func(f *excelize.File) error { return f.SetSheetRow("Sheet1", cell, &values) })
+	}
+	for _, test := range []struct {
+		name    string
+		data    []byte
+		wantErr string
+	}{
+		{name: "well-known label", data: []byte("name,student\nAda,251\nBen,252\nTotal,503\n,\n"), wantErr: "row 4 may have a total"},
+		{name: "empty line", data: []byte("Leavers\r\n\r\nclass;student\r\n7a;4\r\n\r\n7b;9\r\n"), wantErr: "row 5 is empty"},
+		{name: "empty row in a sheet", data: withRow("A5", "7c", "cy"), wantErr: "row 4 is empty"},
+		{name: "short row with a note", data: []byte("class,student\n7a,4\nStaying\n7b,9\n"), wantErr: "row 3 has no student ID"},
+		{name: "repeated header", data: withRow("A4", "class", "student"), wantErr: "row 4 is another header"},
+		{name: "repeated header of a list", data: []byte("student\n4\nstudent\n9\n"), wantErr: "row 3 is another header"},
+		{name: "label beyond the header", data: withRow("B4", "2", "leavers"), wantErr: "row 4 may have a total"},
+		{name: "second table beyond the header", data: withRow("D5", "7c", "cy"), wantErr: "row 4 is empty"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			_, err := scanStudentColumn(t, test.data, true)
+			logtest.MustFail(t, err, test.wantErr)
+		})
+	}
 }

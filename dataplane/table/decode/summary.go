@@ -68,9 +68,6 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 		return false
 	}
 	student := row[columns[0]]
-	if t.file.SingleTable {
-		t.noteLastRow(row, columns[0])
-	}
 	if t.students.seen && startsWithDigit(student) { // fast path for numeric IDs
 		return false
 	}

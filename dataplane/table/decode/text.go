@@ -11,6 +11,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/idtable"
 	"cohort/dataplane/table/schema"
 )
 
@@ -168,10 +169,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 			return err
 		}
 	}
-	if err := t.takeRemainingRows(describe); err != nil {
-		return err
-	}
-	return t.checkLastRow()
+	return t.takeRemainingRows(describe)
 }
 
 // takeRemainingRows sends the rows after the first.
@@ -190,6 +188,9 @@ func (t *tableDecoder) takeRemainingRows(describe func() string) error {
 		case err == nil:
 			err = t.takeRow(row)
 		case errors.Is(err, io.EOF):
+			if err := t.checkBlock(); err != nil {
+				return err
+			}
 			return t.w.finish(describe() + t.layout())
 		case isRowError(err):
 			t.w.s.needsText = true
@@ -218,7 +219,7 @@ type tableDecoder struct {
 	w        *batchBuilder
 	fields   [][]byte // buffer of takePlainRows
 
-	totalsRow int64 // number of the last row if it may have totals, and otherwise 0; see noteLastRow
+	block []idtable.Row // the rows below the header, if File.SingleTable is set
 }
 
 // addRow adds a row as an answer, or as a fault if it has the wrong number of fields.
