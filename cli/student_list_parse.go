@@ -14,7 +14,6 @@ import (
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
-	"cohort/dataplane/table/idtable"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
@@ -116,26 +115,11 @@ func (l *studentList) addLines(name string, lines []listLine) error {
 			return usagef("%s, line %d: %v", name, line.number, err)
 		}
 	}
-	if l.column != "" {
-		return checkOneBlock(name, l.column, lines)
-	}
-	if len(l.ids) == 0 {
+	if l.column != "" || len(l.ids) == 0 {
 		return nil
 	}
 	if err := checkNotHeader(l.ids); err != nil {
 		return usagef("%s, line %d: %v", name, lines[0].number, err)
-	}
-	return nil
-}
-
-// checkOneBlock returns an error if a second list may follow the IDs below the header of a single column.
-func checkOneBlock(name, header string, lines []listLine) error {
-	rows := make([]idtable.Row, len(lines))
-	for k, line := range lines {
-		rows[k] = idtable.Row{Number: int64(line.number), Cells: []string{line.text}}
-	}
-	if err := idtable.Check([]string{header}, rows, 0); err != nil {
-		return usagef("%s: %v", name, err)
 	}
 	return nil
 }

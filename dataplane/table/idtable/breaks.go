@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
+	"unicode"
 )
 
 // checkNoGap returns an error if an ID follows an empty row or a row without an ID. After an empty row, a row with several values
@@ -32,28 +34,27 @@ func checkNoGap(rows []Row, column int) error {
 	return nil
 }
 
-// findHeading returns the number of the first member if it may be a note or a header above further IDs, and otherwise 0.
-func (g group) findHeading(isPlainList bool) int64 {
-	const entriesPerHeading = 5 // a more common kind of row is a kind of student
-	k := g.members[0]
-	e := g.entries[k]
-	if e.id.isCode() || k == len(g.entries)-1 || len(g.members) > max(2, len(g.entries)/entriesPerHeading) {
+// findHeading returns the number of a row that may be a note or a header above further IDs, or 0. Such a row has only words,
+// whereas most rows have a code.
+func findHeading(entries []entry) int64 {
+	students := slices.DeleteFunc(slices.Clone(entries), hasOnlyWords)
+	if 2*len(students) <= len(entries) {
 		return 0
 	}
-	id := g.contrast(e, idCell)
-	var isHeading bool
-	switch {
-	case isPlainList: // a list may mix names and codes, so only a name after an empty row is in doubt
-		isHeading = id == strong && k > 0 && e.Number > g.entries[k-1].Number+1
-	case countValues(e.Cells...) == 1:
-		isHeading = id+g.contrastOfOthers(e) > 0
-	case id == strong:
-		isHeading = g.contrastOfOthers(e) > 0
-	default: // the IDs may be names, so only the other cells can tell
-		isHeading = !slices.ContainsFunc(e.others, func(c cell) bool { return c.hasDigit }) && g.contrastOfOthers(e) >= strong
+	p := newProfile(students)
+	idsAreCodes := !slices.ContainsFunc(students, func(e entry) bool { return !isCode(e.id) })
+	idsAreNumbers := !slices.ContainsFunc(students, func(e entry) bool { return strings.ContainsFunc(e.id, unicode.IsLetter) })
+	for _, e := range entries[:len(entries)-1] {
+		if !hasOnlyWords(e) {
+			continue
+		}
+		like, unlike := p.compare(e)
+		isAlone := countValues(e.others...) == 0
+		if idsAreNumbers || (idsAreCodes && isAlone) || (like == 0 && unlike > 0) {
+			return e.Number
+		}
 	}
-	if !isHeading {
-		return 0
-	}
-	return e.Number
+	return 0
 }
+
+func hasOnlyWords(e entry) bool { return !isCode(e.id) && !slices.ContainsFunc(e.others, isCode) }

@@ -24,46 +24,47 @@ type Row struct {
 // entry is a row that has an ID.
 type entry struct {
 	Row
-	id     cell
-	others []cell // the other columns of the header, and then all cells beyond the header as one
-	count  int    // the ID as a number, or 0 if it cannot be a count
+	id     string
+	count  int      // the ID as a number, or 0 if it cannot be a count
+	others []string // the other columns of the header, and then all cells beyond the header as one
 }
 
 // Check returns an error that names a row, if the table continues after an empty row, a note or another header, or if it has a
-// total. column is the 0-based index of the IDs. A single column may have empty rows, and is not searched for totals.
+// total. column is the 0-based index of the IDs. A single column is a plain list, and always passes.
 func Check(header []string, rows []Row, column int) error {
 	hasOtherValues := func(row Row) bool { return countValues(row.Cells...) > countValues(row.text(column)) }
-	isPlainList := countValues(header...) <= 1 && !slices.ContainsFunc(rows, hasOtherValues)
-	if err := checkNoGap(rows, column); err != nil && !isPlainList {
+	if countValues(header...) <= 1 && !slices.ContainsFunc(rows, hasOtherValues) {
+		return nil
+	}
+	if err := checkNoGap(rows, column); err != nil {
 		return err
 	}
-	for g := range findGroups(listEntries(rows, column, len(header))) {
-		if row := g.findHeading(isPlainList); row > 0 {
-			return fmt.Errorf("row %d may be a note or another header, so the IDs below it may not be meant: %s", row, Advice)
-		}
-		if row := g.findTotal(); row > 0 && !isPlainList {
-			return fmt.Errorf("row %d may have a total instead of a student ID: %s", row, Advice)
-		}
+	entries := listEntries(rows, column, len(header))
+	if row := findHeading(entries); row > 0 {
+		return fmt.Errorf("row %d may be a note or another header, so the IDs below it may not be meant: %s", row, Advice)
+	}
+	if row := findTotal(entries); row > 0 {
+		return fmt.Errorf("row %d may have a total instead of a student ID: %s", row, Advice)
 	}
 	return nil
 }
 
 func listEntries(rows []Row, column, width int) (entries []entry) {
 	for _, row := range rows {
-		e := entry{Row: row, id: newCell(value.ID(row.text(column)))}
-		if e.id.words == 0 {
+		e := entry{Row: row, id: value.ID(row.text(column))}
+		if e.id == "" {
 			continue
 		}
-		if n, err := strconv.Atoi(e.id.text); err == nil && e.id.text[0] >= '1' { // a count has no sign or leading zero
-			e.count = n
+		if n, err := strconv.ParseInt(e.id, 10, 32); err == nil && e.id[0] >= '1' { // a count has no sign or leading zero
+			e.count = int(n)
 		}
 		for k := range width {
 			if k != column {
-				e.others = append(e.others, newCell(row.text(k)))
+				e.others = append(e.others, row.text(k))
 			}
 		}
 		beyond := row.Cells[min(width, len(row.Cells)):]
-		e.others = append(e.others, newCell(strings.Join(beyond, " ")))
+		e.others = append(e.others, value.Name(strings.Join(beyond, " ")))
 		entries = append(entries, e)
 	}
 	return entries
@@ -77,13 +78,9 @@ func (r Row) text(column int) string {
 	return value.Name(r.Cells[column])
 }
 
-func countValues(cells ...string) int {
-	return countFunc(cells, func(text string) bool { return value.Name(text) != "" })
-}
-
-func countFunc[T any](all []T, matches func(T) bool) (n int) {
-	for _, element := range all {
-		if matches(element) {
+func countValues(cells ...string) (n int) {
+	for _, text := range cells {
+		if value.Name(text) != "" {
 			n++
 		}
 	}

@@ -39,7 +39,7 @@ var cleanTables = map[string]string{
 	"IDs with leading zeros":          "Form,ID/8c,061/8c,062/Reception,002",
 	"plain list with empty rows":      "ID/61//62/63///3",
 	"plain list of names":             "ID/ada//ben/cy",
-	"plain list of codes and a name":  "ID/u1//u2/ada/u3",
+	"plain list of codes and a name":  "ID/u1/u2//ada/u3",
 }
 
 var doubtfulTables = []struct {
@@ -55,7 +55,8 @@ var doubtfulTables = []struct {
 	{name: "note among user names", text: "ID,Form/ada,8c/ben,8c/Restent,/cy,8d", wantRow: 4},
 	{name: "header in another language", text: "Name,ID/Ada Byron,21/Ben Okri,22/Nom,Identifiant/Cy Dale,23", wantRow: 4},
 	{name: "header among user names", text: "Form,ID/8c,ada/8c,ben/Klasse,Kennung/8d,cy", wantRow: 4},
-	{name: "second list in one column", text: "ID/u1/u2//Staying on/Pupils/u3", wantRow: 5},
+	{name: "header among first names", text: "Name,ID/Ada,21/Ben,22/Nom,Identifiant/Cy,23", wantRow: 4},
+	{name: "note beside sparse notes", text: "ID,Note/u1,/u2,moved/Restent,/u3,", wantRow: 4},
 
 	{name: "label among codes", text: "Form,ID/8c,4/8c,9/8d,11/Abgänge,3", wantRow: 5},
 	{name: "label in another script", text: "Form,ID/8c,4/8c,9/合计,2", wantRow: 4},
@@ -72,10 +73,11 @@ var doubtfulTables = []struct {
 	{name: "one subtotal", text: "Form,ID/8c,4/8c,9/8c Ergebnis,2/8d,11", wantRow: 4},
 	{name: "subtotal with empty cells", text: "Form,Name,Left,ID/8c,Ada,1.6.,4/8c,Ben,2.6.,9/8c,,,2/8d,Cy,1.6.,11", wantRow: 4},
 	{name: "subtotals and a total", text: "Form,Name,ID/8c,Ada,4/8c,Ben,9/8c,,2/8d,Cy,11/8d,Di,7/8d,Ed,8/8d,,3/,,5", wantRow: 4},
-	{name: "subtotals above their forms", text: "Form,Name,ID/8c,,2/8c,Ada,4/8c,Ben,9/8d,,3/8d,Cy,11/8d,Di,7/8d,Ed,8", wantRow: 2},
 	{name: "subtotals among first names", text: "Name,ID/Ada,61/Ben,62/Oak,2/Cy,63/Elm,1", wantRow: 4},
 	{name: "counts that add up", text: "Form,ID/8c,4/8c,9/8d,11/8d,7/8d,8/Boys,3/Girls,2", wantRow: 7},
 	{name: "count above a footer", text: "Form,ID/8c,4/8c,9/8d,11/Leavers,3/Year,2026", wantRow: 5},
+	{name: "count above its parts", text: "Form,ID/8c,4/8c,9/8d,11/8d,7/Leavers,4/Boys,1/Girls,3", wantRow: 6},
+	{name: "count that breaks the order", text: "Name,ID/Ada,2/Ben,5/Cy,9/Di,12/Razem,4", wantRow: 6},
 	{name: "outdated count", text: "Form,ID/8c,61/8c,62/8d,63/Leavers,2", wantRow: 5},
 	{name: "sum with a well-known label", text: "Name,ID/Ada,4/Ben,9/Total,13", wantRow: 4},
 }

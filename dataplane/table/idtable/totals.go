@@ -2,125 +2,88 @@ package idtable
 
 import "slices"
 
-// findTotal returns the number of a member that may be a total, or 0.
-func (g group) findTotal() int64 {
-	counting := g.findCounting()
-	for _, k := range counting {
-		if g.isTotal(k, len(counting) > 1) {
-			return g.entries[k].Number
+// findTotal returns the number of a row that may be a total, or 0. Where students are numbered from 1, many tables have a student
+// whose ID happens to count the rows above it. A total must therefore also be unlike the students.
+func findTotal(entries []entry) int64 {
+	isCount := markCounts(entries)
+	last := len(entries) - 1
+	var students []entry
+	for k, e := range entries {
+		if isCount[k] && e.count == k && 2*k > last { // the rows below a grand total may belong to the footer
+			break
+		}
+		if !isCount[k] { // subtotals resemble each other, so none may count as a student
+			students = append(students, e)
 		}
 	}
-	// A footer's count may be out of date, or may count only some students.
-	last := g.entries[len(g.entries)-1]
-	isFooter := slices.Contains(g.members, len(g.entries)-1) && last.count > 0
-	standsOut := isFooter && isSmall(last.count, g.entries) && g.countSmallStudents() == 0
-	if (isFooter && last.HasTotalLabel) || (standsOut && g.contrastOfOthers(last) >= strong) {
-		return last.Number
+	if len(students) == 0 {
+		return 0
+	}
+	p := newProfile(students)
+	const minSorted = 4 // fewer IDs are often sorted by chance
+	isSorted := len(students) >= minSorted && slices.IsSortedFunc(students, compareCounts)
+	isLarge := areLarge(students)
+	for k, e := range entries {
+		if e.HasTotalLabel && isCode(e.id) && (isCount[k] || k == last) {
+			return e.Number
+		}
+		if !isCount[k] || (e.count == 1 && k < last) { // a subtotal of 1 has further subtotals below it
+			continue
+		}
+		like, unlike := p.compare(e)
+		mayBeLabel := like == 0 && countValues(e.others...) == 1 // only the ID can tell such a row from a student
+		breaksOrder := isSorted && !slices.IsSortedFunc(entries[max(0, k-1):min(k+1, last)+1], compareCounts)
+		if (unlike > 0 && unlike >= like) || (mayBeLabel && (isLarge || breaksOrder)) {
+			return e.Number
+		}
 	}
 	return 0
 }
 
-// findCounting returns the members whose IDs count the students above or below them, up to the next member or to the table's end.
-// It returns none if other members count nothing, except in consecutive rows such as a footer.
-func (g group) findCounting() (counting []int) {
-	students := len(g.entries) - len(g.members)
-	bounds := slices.Concat([]int{-1}, g.members, []int{len(g.entries)})
+// markCounts reports for each entry whether its ID may count other IDs.
+func markCounts(entries []entry) []bool {
+	isCount := make([]bool, len(entries))
+	last := len(entries) - 1
+	footer := findFooter(entries)
+	students := map[string]bool{}
+	for k, e := range entries {
+		previous := k - e.count - 1 // a subtotal counts the rows since the header or the previous subtotal
+		isSubtotal := previous == -1 || (previous >= 0 && isCount[previous])
+		isGrandTotal := k == last && e.count == len(students)
+		isTopTotal := k == 0 && (e.count == footer-1 || (e.count == last-1 && e.id == entries[last].id))
+		isCount[k] = k >= footer || (mayCount(entries, k) && (isSubtotal || isGrandTotal || isTopTotal))
+		if !isCount[k] {
+			students[e.id] = true
+		}
+	}
+	return isCount
+}
+
+// findFooter returns the index at which small numbers end the table, or len(entries). The numbers must add up to the number of
+// rows above them, as those of boys and girls do, or stand out among large IDs, as an outdated count does.
+func findFooter(entries []entry) int {
+	footer := len(entries)
 	sum := 0
-	for n, k := range g.members {
-		count := g.entries[k].count
-		sum += count
-		counts := []int{k - n, students - (k - n), k - bounds[n] - 1, bounds[n+2] - k - 1}
-		if k == len(g.entries)-1 {
-			counts = append(counts, len(g.countTexts(idCell)))
-		}
-		if count > 0 && slices.Contains(counts, count) && !g.continuesNumbering(k) {
-			counting = append(counting, k)
-		}
+	for sum != footer && mayCount(entries, footer-1) && entries[footer-1].count < footer {
+		footer--
+		sum += entries[footer].count
 	}
-	areConsecutive := len(g.members) > 1 && slices.Max(g.members)-g.members[0] == len(g.members)-1
-	switch {
-	case len(counting) == len(g.members), areConsecutive && 2*len(counting) >= len(g.members):
-		return counting
-	case areConsecutive && sum == students: // such as "Boys" and "Girls"
-		return g.members[:1]
+	if sum == footer || areLarge(entries[:footer]) {
+		return footer
 	}
-	return nil
+	return len(entries)
 }
 
-// continuesNumbering reports whether an ID stands between its two neighbouring numbers, as 4 does in 3, 4, 5.
-func (g group) continuesNumbering(k int) bool {
-	return 0 < k && k < len(g.entries)-1 && (g.entries[k-1].count-g.entries[k].count)*(g.entries[k+1].count-g.entries[k].count) == -1
+// mayCount reports whether an ID is a positive number that does not continue a numbering, as 4 does in 3, 4, 5.
+func mayCount(entries []entry, k int) bool {
+	n := entries[k].count
+	return n > 0 && (k == 0 || k == len(entries)-1 || (entries[k-1].count-n)*(entries[k+1].count-n) != -1)
 }
 
-// isTotal reports whether the member with index k, whose ID counts students, is unlike a student. Where students are numbered
-// from 1, most tables have a student whose ID equals the number of rows above or below. A total therefore needs two further signs.
-// hasPeers is true if other members count students too.
-func (g group) isTotal(k int, hasPeers bool) bool {
-	const minSigns = 2
-	e := g.entries[k]
-	fillsNumbering := !slices.ContainsFunc(slices.Collect(g.students), func(student entry) bool { // the IDs run from 1 without a gap
-		return student.count == 0 || student.count > len(g.entries) || student.count == e.count
-	})
-	contrast := g.contrastOfOthers(e)
-	if e.HasTotalLabel || (contrast >= strong && !fillsNumbering) {
-		return true
-	}
-	alike, names, newCategories := g.compareValues(e)
-	unlike := contrast + newCategories
-	small := g.countSmallStudents()
-	standsOut := small == 0 || g.breaksOrder(k)
-	mayBeLabel := names == 1 && countValues(e.Cells...) == 2 // only the ID can tell such a row from a student
-	if (unlike == 0 || alike > unlike) && (!mayBeLabel || !standsOut) {
-		return false
-	}
-	isAtEnd := k == len(g.entries)-1 || (k == 0 && (alike == 0 || mayBeLabel))
-	isRare := 3*(small+1) <= len(g.entries) // few students have an ID that could be a count
-	return unlike+countTrue(isAtEnd, standsOut || isRare, hasPeers)-countTrue(fillsNumbering, e.count == 1) >= minSigns
-}
-
-// compareValues counts a member's other values that look like a student's, and the names among them that no student has. A new
-// text in a column where the students share a few values, such as classes, counts as a new category instead.
-func (g group) compareValues(member entry) (alike, names, newCategories int) {
-	for k, c := range member.others {
-		texts := g.countTexts(otherCell(k))
-		isNew := c.words > 0 && !c.hasDigit && texts[c.text] == 0
-		switch {
-		case isNew && len(g.entries)-len(g.members)-texts[""] > 2*len(texts):
-			newCategories++
-		case c.words > 0 && g.contrast(member, otherCell(k)) == 0:
-			alike++
-			names += countTrue(isNew)
-		}
-	}
-	return alike, names, newCategories
-}
-
-// countTexts returns the number of students with each text in a column.
-func (g group) countTexts(cellOf func(entry) cell) map[string]int {
-	texts := map[string]int{}
-	for student := range g.students {
-		texts[cellOf(student).text]++
-	}
-	return texts
-}
-
-// isSmall reports whether a number has about the size of a count of the entries.
-func isSmall(number int, entries []entry) bool {
+// areLarge reports whether no ID is a number of about the size of a count of the students.
+func areLarge(students []entry) bool {
 	const margin = 5 // with a lower margin, the lowest of some random IDs often stands out
-	return number > 0 && number <= margin*len(entries)
+	return !slices.ContainsFunc(students, func(e entry) bool { return e.count > 0 && e.count <= margin*len(students) })
 }
 
-func (g group) countSmallStudents() int {
-	return countFunc(slices.Collect(g.students), func(e entry) bool { return isSmall(e.count, g.entries) })
-}
-
-// breaksOrder reports whether the students are sorted by number, and the member with index k is out of order.
-func (g group) breaksOrder(k int) bool {
-	const minSorted = 4 // fewer IDs are often sorted by chance
-	byNumber := func(a, b entry) int { return a.count - b.count }
-	students := slices.SortedFunc(g.students, func(a, b entry) int { return int(a.Number - b.Number) })
-	neighbours := g.entries[max(0, k-1):min(k+2, len(g.entries))]
-	return len(students) >= minSorted && slices.IsSortedFunc(students, byNumber) && !slices.IsSortedFunc(neighbours, byNumber)
-}
-
-func countTrue(signs ...bool) int { return countFunc(signs, func(sign bool) bool { return sign }) }
+func compareCounts(a, b entry) int { return a.count - b.count }
