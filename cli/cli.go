@@ -124,7 +124,9 @@ func (p *program) readCommonFlags(c *cli.Context, formats []string) error {
 		return usagef("--output %q is unknown; known: %s", p.format, strings.Join(formats, ", "))
 	}
 	p.color = !c.Bool("no-color") && p.env["NO_COLOR"] == "" && p.terminal()
-	p.warnOfOverriddenFlags()
+	for _, name := range p.overriddenFlags { // the values may be secret
+		p.inform("warning: --%s was given several values, and only the last is used", name)
+	}
 	return nil
 }
 

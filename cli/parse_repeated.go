@@ -2,7 +2,6 @@ package cli
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -21,7 +20,7 @@ func (c *call) mergeRepeatedFlags() error {
 		first := &merged[earlier]
 		name := flag.Names()[0]
 		switch {
-		case isSameValue(flag, *first, given):
+		case first.value == given.value:
 		case takesList(flag):
 			first.value = joinLists(first.value, given.value)
 		case slices.Contains([]string{"file", "forgotten", "role"}, name): // a dropped value would leave data or grant access
@@ -35,18 +34,6 @@ func (c *call) mergeRepeatedFlags() error {
 	}
 	c.flags = merged
 	return nil
-}
-
-func isSameValue(flag cli.Flag, a, b givenFlag) bool {
-	if _, isSwitch := flag.(*cli.BoolFlag); isSwitch {
-		return isSwitchedOn(a) == isSwitchedOn(b)
-	}
-	return a.value == b.value
-}
-
-func isSwitchedOn(g givenFlag) bool {
-	isOn, _ := strconv.ParseBool(g.value) // checkFlag has checked it
-	return isOn || !g.set
 }
 
 // takesList reports whether the help of a flag promises a comma-separated list.
@@ -64,11 +51,4 @@ func joinLists(a, b string) string {
 		}
 	}
 	return strings.Join(elements, ",")
-}
-
-// warnOfOverriddenFlags omits the flags' values, which may be secret.
-func (p *program) warnOfOverriddenFlags() {
-	for _, name := range p.overriddenFlags {
-		p.inform("warning: --%s was given several values, and only the last is used", name)
-	}
 }

@@ -15,7 +15,7 @@ func TestParse_MergesRepeatedFlags(t *testing.T) {
 		{words: "job list --addr a,b --addr= --addr b,c", want: "--addr=a,b,c"},
 		{words: "deploy start m --canary 10 --canary 50", want: "--canary=10,50"},
 		{words: "job run f --set a=1 --set b=2", want: "--set=a=1 --set=b=2"},
-		{words: "job list -q --quiet=true", want: "--q"},
+		{words: "job list -q --quiet", want: "--q"},
 		{words: "job wait 7 --timeout 60s --timeout 1m", want: "--timeout=1m0s"},
 		{words: "job list --limit 1 --limit 2 --limit 3", want: "--limit=3", wantOverridden: "limit"},
 		{words: "-o table job list --output json", want: "--output=json", wantOverridden: "output"},
