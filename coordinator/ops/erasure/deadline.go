@@ -1,6 +1,8 @@
 package erasure
 
 import (
+	"slices"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/retrain"
 	"cohort/coordinator/wire"
@@ -29,16 +31,18 @@ func describeErasedVersion(v *state.View, erased *wire.ModelVersion) wire.Forgot
 	if v.Level() < featurelevel.RoutineErasure {
 		return entry
 	}
-	for _, other := range v.AllVersions() {
-		if !other.HasWeights() || other.WeightsHash != erased.WeightsHash {
-			continue
-		}
-		entry.SameAs = other.Version
-		if other.Model == erased.Model {
-			entry.SameAsModel = ""
+	others := v.Versions(nil, erased.Model)
+	if v.Level() >= featurelevel.SparedWeights { // earlier releases reject a certificate with SameAsModel
+		others = slices.Concat(others, v.AllVersions())
+	}
+	for _, other := range others {
+		if other.HasWeights() && other.WeightsHash == erased.WeightsHash {
+			entry.SameAs = other.Version
+			if other.Model != erased.Model {
+				entry.SameAsModel = other.Model
+			}
 			break
 		}
-		entry.SameAsModel = other.Model
 	}
 	return entry
 }

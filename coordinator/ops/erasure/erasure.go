@@ -48,7 +48,7 @@ type finder struct {
 	uploads     map[string]bool           // uploads to erase; true if known to contain an erased student
 	producers   map[string]stagekind.Kind // the kind of stage that produced each blob
 	incomplete  map[string]bool           // blobs that are written off or reference a written-off blob
-	keptWeights map[string]bool           // weights that a deadline or an unaffected version keeps, even if an affected file has the same hash
+	keptWeights map[string]bool           // weights that a deadline or an unaffected version keeps, even if an erased file is equal
 	segments    []string                  // blobs of the attempt log that contain erased students
 	found       Found
 }
