@@ -13,8 +13,9 @@ import (
 func TestTokenList_EscapesNames(t *testing.T) {
 	t.Parallel()
 	const name = "a\nb\x1b[2J"
+	tokens := []wire.Token{{ID: "t1", Name: name, By: name, Node: wire.RoleWorker, NodeID: name}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if err := json.NewEncoder(w).Encode([]wire.Token{{ID: "t1", Name: name, By: name, Node: wire.RoleWorker, NodeID: name}}); err != nil {
+		if err := json.NewEncoder(w).Encode(tokens); err != nil {
 			t.Error(err)
 		}
 	}))

@@ -40,19 +40,14 @@ func (f *File) checkSingleSheet(book *excel.Rows) (sheet excel.Visibility, err e
 		return sheet, f.fault("the sheets %q and %q both have data, and only one may be meant: copy the list into a new workbook",
 			sheets[0].Sheet, sheets[1].Sheet)
 	}
-	return sheet, f.checkUnfiltered(book)
-}
-
-// checkUnfiltered returns an error if a workbook stores a filter criterion.
-func (f *File) checkUnfiltered(book *excel.Rows) error {
 	hasFilter, err := book.HasFilter()
 	if err != nil {
-		return f.fault("%v", err)
+		return sheet, f.fault("%v", err)
 	}
 	if hasFilter {
-		return f.fault("the workbook stores a filter or a filter view, so only some rows may be meant: %s", copyVisibleCells)
+		return sheet, f.fault("the workbook stores a filter or a filter view, so only some rows may be meant: %s", copyVisibleCells)
 	}
-	return nil
+	return sheet, nil
 }
 
 // checkVisibleStudents returns an error if the student column of a sheet is hidden, or shows other IDs than it stores.
