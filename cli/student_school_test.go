@@ -61,7 +61,7 @@ func TestStudentForget_ErasesAndCertifiesTheStudentsInAFile(t *testing.T) {
 	run(list, "student", "forget", "ada").expect(t, 2, "not both")
 	run("student\n", "student", "forget").expect(t, 2, "has no student IDs")
 	run(list, "student", "forget").expect(t, 4, "no data was found for 2 of 14 students")
-	run(list, "student", "forget").expect(t, 4, `from stdin: "pupil-1", "pupil-2", "pupil-3", "pupil-4", "pupil-5" and 9 more`)
+	run(list, "student", "forget").expect(t, 4, `from stdin: "pupil-1", "pupil-2", "pupil-3", "pupil-4", "pupil-5", ..., "pupil-10"`)
 	run("pupil-1|2024\n", "student", "forget", "--unseen").expect(t, 2, "stdin, line 1")
 	run("stranger-1\nstranger-2\n", "student", "forget", "--unseen").expect(t, 0, "none of the 2 student IDs has any data")
 	run(list, "student", "certificate").expect(t, 2, "--to DIRECTORY")
