@@ -48,3 +48,22 @@ func TestErasure_SparesUnusedVersionWithEqualWeights(t *testing.T) {
 		})
 	}
 }
+
+func TestFind_DoesNotReplaceWeightsOfUnaffectedVersion(t *testing.T) {
+	t.Parallel()
+	c := newCalendar(t, 3)
+	c.promoteRun("shared")
+	c.eraseNext()
+	c.startCandidate(calendarModel, "shared")()
+	c.promoteRun("other")
+
+	found, err := Find(t.Context(), c.State.Read(), c.Blobs, c.now.Add(21*oneDay))
+	c.check(err)
+	if len(found.Learned) != 1 {
+		t.Fatalf("affected versions = %v, want version 1", found.Learned)
+	}
+	clean, _ := c.State.Read().Version(nil, calendarModel, 2)
+	if got, isReplaced := found.Replaced[clean.Weights]; isReplaced {
+		t.Errorf("the shared weights are replaced by %q, want them kept", got)
+	}
+}

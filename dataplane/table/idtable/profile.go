@@ -52,7 +52,7 @@ func (p profile) compare(e entry) (like, unlike int) {
 		column := p[k]
 		s := shapeOf(text)
 		isKnown := s.hasDigit || column.texts[text] > 0
-		hasCategories := column.rows-column.texts[""] > 2*len(column.texts) // the students share a few values, such as classes
+		hasCategories := column.rows-column.texts[""] > 2*len(column.texts)        // the students share a few values, such as classes
 		isNote := 2*column.texts[""] > column.rows && countValues(e.others...) > 1 // few students have a note, in any form
 		switch {
 		case isNote:
