@@ -81,3 +81,30 @@ func TestRevise_LetsTheLaterFileDecideATie(t *testing.T) {
 		})
 	}
 }
+
+func TestDecide_MovesATieOnlyWithUniqueIDs(t *testing.T) {
+	for name, c := range map[string]struct {
+		rule        decision.MoveRule
+		day         int64
+		moved, tied int64
+	}{
+		"later file":        {rule: decision.MoveRows, day: 2, moved: 1},
+		"equally late file": {rule: decision.MoveRows, day: 1, tied: 1},
+		"undeclared IDs":    {rule: decision.MoveAccounts, day: 2, tied: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			records := readExports(t, []exportFile{{"9-30.csv", 1, "a s true"}, {"10-01.csv", c.day, "b s true"}})
+			r, err := records.Decide(t.Context(), t.TempDir(), decision.Policy{Moves: c.rule})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Events.Close()
+			if got := int64(len(r.Moves.Keys["a"])); got != c.moved {
+				t.Errorf("moved answers = %d, want %d", got, c.moved)
+			}
+			if r.Moves.Tied != c.tied {
+				t.Errorf("tied answers = %d, want %d", r.Moves.Tied, c.tied)
+			}
+		})
+	}
+}

@@ -34,7 +34,7 @@ func (g *gates) duplicates() Gate {
 	case byID == 0 && g.counts.first == g.counts.last:
 		gate.Text += ". All events have the same time. If the rows are in the order of the answers, set data.columns.time to '$row'"
 	case byID+byTime > 0:
-		gate.Text += `. If each export repeats earlier answers, see "Nightly snapshots" in "cohort docs stored-answers"`
+		gate.Text += `. If each export repeats earlier answers, see "Nightly snapshots" in "cohort docs data"`
 	}
 	return gate
 }
