@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math/bits"
 	"os"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -22,7 +21,7 @@ const minFreeBytes = 32 << 20
 // restartPause is the minimum time between two restarts, in case probeDisk misses a lasting fault.
 const restartPause = 30 * time.Second
 
-// stopIfDiskFailed handles a NATS server that has hit a full or faulty disk, and will therefore never write again. While the fault
+// stopIfDiskFailed handles a NATS server that has failed to write, and will therefore never write again. While the fault
 // lasts, it returns an error. Afterwards it stops the server, so that the caller can start a new one.
 // It does nothing for a healthy server. The caller holds configMu.
 func (s *Server) stopIfDiskFailed() error {
@@ -46,7 +45,7 @@ func (s *Server) stopIfDiskFailed() error {
 	if err := probeDisk(s.c.Dir); err != nil {
 		return fmt.Errorf("stream server: the disk is faulty: %w", err)
 	}
-	s.c.Logger.Warn("the stream's disk was full or faulty: restarting its server", "free_mib", room>>20)
+	s.c.Logger.Warn("a write of the stream has failed: restarting its server", "free_mib", room>>20)
 	s.restarted = time.Now()
 	s.stop()
 	return nil
@@ -100,12 +99,8 @@ func isDiskFull(args []any) bool {
 	return false
 }
 
-// isFatalWriteError reports whether a NATS log message says that an error of the disk has ended the writes of a stream or a Raft group.
-func isFatalWriteError(format string, args []any) bool {
-	isFromDisk := func(arg any) bool {
-		err, _ := arg.(error)
-		_, isErrno := errors.AsType[syscall.Errno](err)
-		return isErrno
-	}
-	return strings.Contains(strings.ToLower(format), "critical write error") && slices.ContainsFunc(args, isFromDisk)
+// isFatalWriteError reports whether a NATS log message says that the writes of a stream or a Raft group have ended. The cause does
+// not matter, and NATS often passes it on only as text.
+func isFatalWriteError(format string) bool {
+	return strings.Contains(strings.ToLower(format), "critical write error")
 }

@@ -1,7 +1,7 @@
 package stream
 
 import (
-	"io"
+	"errors"
 	"io/fs"
 	"log/slog"
 	"syscall"
@@ -17,14 +17,14 @@ func TestFollow_RestartsServerOnceAfterFatalWriteError(t *testing.T) {
 	}
 	defer s.Close()
 	diskError := &fs.PathError{Op: "write", Path: "1.blk", Err: syscall.EIO}
+	asText := errors.New("error opening msg block file: too many open files")
 	for _, step := range []struct {
 		name, format           string
 		err                    error
 		wantRestart, wantReady bool
 	}{
 		{name: "passing error", format: "Error reading: %v", err: diskError, wantReady: true},
-		{name: "error that is not the disk's", format: "Critical write error: %v", err: io.ErrUnexpectedEOF, wantReady: true},
-		{name: "faulty disk", format: "RAFT [a - b] Critical write error: %v", err: diskError, wantRestart: true, wantReady: true},
+		{name: "error without an errno", format: "RAFT [a - b] Critical write error: %v", err: asText, wantRestart: true, wantReady: true},
 		{name: "lasting fault", format: "Critical write error: %v", err: diskError},
 	} {
 		before := s.running()

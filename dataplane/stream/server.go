@@ -263,7 +263,7 @@ func (q debugLogger) Debugf(format string, v ...any)  { q.debug(format, v) }
 func (q debugLogger) Tracef(format string, v ...any)  { q.debug(format, v) }
 
 func (q debugLogger) Errorf(format string, v ...any) {
-	if isDiskFull(v) || isFatalWriteError(format, v) {
+	if isDiskFull(v) || isFatalWriteError(format) {
 		q.diskFailed.Store(true)
 	}
 	q.debug(format, v)
