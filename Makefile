@@ -99,7 +99,7 @@ IMAGE_BUILDER = GOOS= GOARCH= $(GO) run ./cli/package/image
 IMAGE ?= cohort:latest
 image: bin/rootfs.tar ## build the Linux container image bin/cohort-image.tar for `docker load`; needs no Docker
 	GOOS=linux $(STATIC_BUILD) -o $(IMAGE_BINARY) ./cli/cohort
-	$(IMAGE_BUILDER) -binary $(IMAGE_BINARY) -tag $(IMAGE) -o bin/cohort-image.tar
+	$(IMAGE_BUILDER) -binary $(IMAGE_BINARY) -tag $(IMAGE) -version $(VERSION) -o bin/cohort-image.tar
 
 # The Dockerfile adds this archive.
 bin/rootfs.tar: go.mod $(wildcard cli/package/container/*.go cli/package/image/*.go)

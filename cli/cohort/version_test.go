@@ -39,16 +39,19 @@ func TestReleaseNumber_NamesTheFeatureLevel(t *testing.T) {
 func TestReleaseNumber_IsInTheChartAndThePythonClient(t *testing.T) {
 	t.Parallel()
 	number := releaseNumber(t)
-	for path, prefix := range map[string]string{
-		"../package/helm/Chart.yaml":       "appVersion: ",
-		"../python/src/cohort/__init__.py": "__version__ = ",
+	for _, c := range []struct{ path, prefix, number string }{
+		{"../package/helm/Chart.yaml", "appVersion: ", number},
+		{"../package/helm/Chart.yaml", "version: ", "2" + strings.TrimPrefix(number, "1")}, // the chart's major version is ahead
+		{"../package/helm/argocd.yaml", "          tag: ", number},
+		{"../python/src/cohort/__init__.py", "__version__ = ", number},
 	} {
+		path, prefix := c.path, c.prefix
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		line := regexp.MustCompile("(?m)^" + prefix + ".*$")
-		want := prefix + strconv.Quote(number)
+		want := prefix + strconv.Quote(c.number)
 		if os.Getenv("COHORT_UPDATE") != "" {
 			text = line.ReplaceAllLiteral(text, []byte(want))
 			if err := os.WriteFile(path, text, 0o644); err != nil {
@@ -93,8 +96,13 @@ func (c checkout) write(name, text string) {
 // commit commits all files at a time, and returns the abbreviated hash.
 func (c checkout) commit(time string) string {
 	c.t.Helper()
+	return c.commitAs("change", time)
+}
+
+func (c checkout) commitAs(subject, time string) string {
+	c.t.Helper()
 	c.run(nil, "git", "add", ".")
-	c.run([]string{"GIT_COMMITTER_DATE=" + time}, "git", "-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-m", "change")
+	c.run([]string{"GIT_COMMITTER_DATE=" + time}, "git", "-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "-m", subject)
 	return c.run(nil, "git", "rev-parse", "--short=8", "HEAD")
 }
 
@@ -129,4 +137,24 @@ func TestVersionScript_GivesOnlyTheReleaseCommitNoSuffix(t *testing.T) {
 
 	later := c.commit("2030-02-01T23:00:00Z")
 	c.expectVersion("1.9.0+20300201.230000." + later)
+}
+
+func TestVersionScript_RecognisesAReleaseInAShallowClone(t *testing.T) {
+	t.Parallel()
+	origin := checkout{t: t, dir: t.TempDir()}
+	origin.run(nil, "git", "init")
+	origin.write("VERSION", "1.8.0")
+	origin.commit("2030-01-02T03:04:05Z")
+	origin.write("VERSION", "1.9.0")
+	origin.commitAs("Release 1.9.0", "2030-02-01T00:00:00Z")
+	cloneTip := func() checkout {
+		clone := checkout{t: t, dir: t.TempDir()}
+		clone.run(nil, "git", "clone", "--depth=1", "file://"+origin.dir, ".")
+		return clone
+	}
+	cloneTip().expectVersion("1.9.0")
+
+	origin.write("main.go", "package main")
+	later := origin.commit("2030-02-01T23:00:00Z")
+	cloneTip().expectVersion("1.9.0+20300201.230000." + later)
 }

@@ -9,16 +9,26 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"strings"
 )
 
 // tagPattern matches [HOST[:PORT]/]NAME:TAG.
 var tagPattern = regexp.MustCompile(`^([\w.-]+(:\d+)?/)?[a-z0-9][a-z0-9._/-]*:\w[\w.-]{0,127}$`)
 
+// WithVersion returns a tag, and the tag of the same image name for a version of cohort. A tag cannot contain "+", so it gets "-".
+func WithVersion(tag, version string) []string {
+	name := tag[:strings.LastIndex(tag, ":")+1]
+	return slices.Compact([]string{tag, name + strings.ReplaceAll(version, "+", "-")})
+}
+
 // Image returns the image of a static Linux binary as an archive for "docker load" and "ctr images import". The same
-// binary and tag always give the same bytes.
-func Image(binary []byte, tag string) ([]byte, error) {
-	if !tagPattern.MatchString(tag) {
-		return nil, fmt.Errorf("invalid tag %q: use NAME:TAG with a lowercase name, such as cohort:latest", tag)
+// binary and tags always give the same bytes.
+func Image(binary []byte, tags ...string) ([]byte, error) {
+	for _, tag := range tags {
+		if !tagPattern.MatchString(tag) {
+			return nil, fmt.Errorf("invalid tag %q: use NAME:TAG with a lowercase name, such as cohort:latest", tag)
+		}
 	}
 	arch, err := architecture(binary)
 	if err != nil {
@@ -44,7 +54,7 @@ func Image(binary []byte, tag string) ([]byte, error) {
 		return nil, fmt.Errorf("encode the image configuration: %w", err)
 	}
 	configName := fmt.Sprintf("%x.json", sha256.Sum256(config))
-	manifest, err := json.Marshal([]map[string]any{{"Config": configName, "RepoTags": []string{tag}, "Layers": layerNames}})
+	manifest, err := json.Marshal([]map[string]any{{"Config": configName, "RepoTags": tags, "Layers": layerNames}})
 	if err != nil {
 		return nil, fmt.Errorf("encode the manifest: %w", err)
 	}

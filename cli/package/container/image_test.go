@@ -68,7 +68,7 @@ func untar(t *testing.T, archives ...[]byte) map[string]file {
 
 func TestImage_HasTheDockerfilesFilesAndConfiguration(t *testing.T) {
 	program := executable(t, elf.EM_AARCH64, elf.PT_LOAD)
-	data, err := Image(program, "localhost:5000/cohort:v1")
+	data, err := Image(program, WithVersion("localhost:5000/cohort:v1", "1.9.0+20300201.a1")...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,8 @@ func TestImage_HasTheDockerfilesFilesAndConfiguration(t *testing.T) {
 	if err := json.Unmarshal(outer["manifest.json"].data, &manifests); err != nil || len(manifests) != 1 {
 		t.Fatalf("got %d manifests and error %v, want 1 manifest", len(manifests), err)
 	}
-	if diff := cmp.Diff([]string{"localhost:5000/cohort:v1"}, manifests[0].RepoTags); diff != "" {
+	wantTags := []string{"localhost:5000/cohort:v1", "localhost:5000/cohort:1.9.0-20300201.a1"}
+	if diff := cmp.Diff(wantTags, manifests[0].RepoTags); diff != "" {
 		t.Errorf("tags (-want +got):\n%s", diff)
 	}
 	var layers [][]byte

@@ -19,6 +19,8 @@ spec:
     helm:
       valueFiles: [values-production.yaml]
       valuesObject:
+        image:
+          tag: "1.27.0"
         auth:
           mode: required
           existingSecret: cohort-tokens

@@ -2,7 +2,7 @@
 
 image:
   repository: cohort         # see "cohort docs docker"
-  tag: latest
+  tag: latest                # set the release's number, because an upgrade replaces no pod while the tag stays the same
   pullPolicy: IfNotPresent
   pullSecrets: []            # names of image pull secrets
 

@@ -24,13 +24,18 @@ func main() {
 func run() error {
 	binary := flag.String("binary", "bin/cohort-linux", "the static cohort binary for Linux")
 	tag := flag.String("tag", "cohort:latest", "the image's NAME:TAG")
+	version := flag.String("version", "", "cohort's version, which becomes a second tag")
 	rootFS := flag.Bool("rootfs", false, "write only the root file system, without the binary")
 	output := flag.String("o", "", "the archive to write (required)")
 	flag.Parse()
 	if *output == "" || flag.NArg() > 0 {
-		return errors.New("usage: image [-binary FILE] [-tag NAME:TAG] [-rootfs] -o FILE")
+		return errors.New("usage: image [-binary FILE] [-tag NAME:TAG] [-version VERSION] [-rootfs] -o FILE")
 	}
-	data, err := build(*rootFS, *binary, *tag)
+	tags := []string{*tag}
+	if *version != "" {
+		tags = container.WithVersion(*tag, *version)
+	}
+	data, err := build(*rootFS, *binary, tags)
 	if err != nil {
 		return err
 	}
@@ -40,7 +45,7 @@ func run() error {
 	return os.WriteFile(*output, data, 0o644)
 }
 
-func build(rootFS bool, binaryPath, tag string) ([]byte, error) {
+func build(rootFS bool, binaryPath string, tags []string) ([]byte, error) {
 	if rootFS {
 		return container.RootFS()
 	}
@@ -48,5 +53,5 @@ func build(rootFS bool, binaryPath, tag string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return container.Image(binary, tag)
+	return container.Image(binary, tags...)
 }

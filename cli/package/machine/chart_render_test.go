@@ -88,9 +88,18 @@ func TestChart_RendersEachAuthMode(t *testing.T) {
 			t.Fatal(err)
 		}
 		probe := r.object(t, statefulSets[0]).Spec.Template.Spec.Containers[0].ReadinessProbe.HTTPGet
-		got := settings{file.TLS.Mode, probe.Scheme, file.TLS.PlainAPI, strings.Contains(r.notes, "WARNING")}
+		got := settings{file.TLS.Mode, probe.Scheme, file.TLS.PlainAPI, strings.Contains(r.notes, "WARNING: auth.mode")}
 		if got != want {
 			t.Errorf("%q: got %+v, want %+v", values, got, want)
+		}
+	}
+}
+
+func TestChart_WarnsOfTheTagLatest(t *testing.T) {
+	for values, want := range map[string]bool{"": true, "image.tag=1.2.3": false} {
+		notes := mustRender(t, chartDir, nil, values).notes
+		if got := strings.Contains(notes, "WARNING: image.tag"); got != want {
+			t.Errorf("%q: warning = %t, want %t", values, got, want)
 		}
 	}
 }

@@ -17,7 +17,7 @@ spec:
     matchLabels: {{- include "cohort.selector" $group | nindent 6 }}
   template:
     {{- /*
-    /serving first succeeds when a new pod has caught up with the leader, so rolling upgrades and drains keep the quorum.
+    /serving first succeeds when a new pod has caught up with the leader and votes, so rolling upgrades and drains keep the quorum.
     Unlike /ready, it keeps succeeding without a quorum, so the Service keeps serving predictions.
     */}}
     {{- include "cohort.pod" (dict "root" . "values" $values "component" "coordinator" "role" "coordinator"
