@@ -135,13 +135,14 @@ func latencyNote(d wire.DeploymentView) string {
 
 	slow := fmt.Sprintf("version %d exceeds the p99 threshold of %g ms", candidate, d.Spec.P99MS)
 	c := live.LatencyComparison
+	cause := shadow.ExplainSlowness(*live, baseline)
 	switch {
 	case !canCompare:
 		return fmt.Sprintf("%s; if this lasts, it is rolled back as soon as version %d has a replica", slow, baseline)
+	case cause != "":
+		return fmt.Sprintf("%s, and is rolled back if this lasts: %s", slow, cause)
 	case c == nil:
 		return fmt.Sprintf("%s, but version %d has not been measured on the same requests; no rollback is due", slow, baseline)
-	case c.BaselineFaster:
-		return fmt.Sprintf("%s, and is rolled back if this lasts: %s", slow, shadow.DescribeLatency(c))
 	}
 	return fmt.Sprintf("%s, but version %d is not clearly faster, so no rollback is due: %s", slow, baseline, shadow.DescribeLatency(c))
 }

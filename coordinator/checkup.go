@@ -39,6 +39,9 @@ func (n *Node) checkUp() wire.Checkup {
 	if n.audit != nil {
 		c.UnreadableAuditFiles = n.audit.UnreadableFiles()
 	}
+	if n.replica != nil {
+		c.CopiedBlobs = n.replica.Copied()
+	}
 	c.Disk, c.DiskFree = machine.DiskOf(n.cfg.DataDir)
 	if n.cfg.CertificateEnds != nil {
 		if ends := n.cfg.CertificateEnds(); !ends.IsZero() {

@@ -1,6 +1,10 @@
 package coordinator
 
 import (
+	"context"
+	"fmt"
+
+	"cohort/coordinator/service"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/serving/gateway"
@@ -26,7 +30,7 @@ func (n *Node) openGateway() error {
 			id, _ := n.consensus.Leader()
 			return id != ""
 		},
-		CaughtUp: n.consensus.CaughtUp,
+		CaughtUp: n.consensus.CaughtUp, WorkPerAnswer: n.workPerAnswer,
 	}
 	config.TrainingData = history.New(history.Config{
 		MaskKey: n.cfg.MaskKey, Blobs: n.core.Blobs, Memory: memory, Logger: n.core.Log,
@@ -44,6 +48,19 @@ func (n *Node) openGateway() error {
 	})
 	n.gateway = gateway.New(config)
 	return nil
+}
+
+// workPerAnswer implements gateway.Config.WorkPerAnswer.
+func (n *Node) workPerAnswer(ctx context.Context, model string, version int) (int64, error) {
+	v, ok := n.core.State.Read().Version(nil, model, version)
+	if !ok {
+		return 0, fmt.Errorf("model %s has no version %d", model, version)
+	}
+	manifest, err := service.ReadManifest(ctx, n.core.Blobs, v)
+	if err != nil {
+		return 0, err
+	}
+	return manifest.Spec.WorkPerAnswer(), nil
 }
 
 // fedDatasets implements history.Config.Fed.

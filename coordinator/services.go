@@ -79,7 +79,7 @@ func (n *Node) openServices() {
 		questions.Declare().Named("questions"),
 		watch.New(watch.Config{
 			Core: core, Term: n.consensus.Term, Leads: n.leader.Leads, Coordinators: n.members.List, Machine: n.leader.Machine,
-			Live: questions.RecentDays, WrongKeys: questions.WrongKeys,
+			Live: questions.RecentDays, WrongKeys: questions.WrongKeys, Traffic: n.gateway.Traffic,
 			CheckUp:  n.checkUpAt,
 			Settings: n.runWithAlertSettings,
 			Outages:  n.outageConfig(),

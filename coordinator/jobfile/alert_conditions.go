@@ -63,9 +63,10 @@ const (
 	//
 	// Check each question, then run `cohort model resolve NAME ITEM` with `--wrong-key` or `--sound`. See `cohort docs items`.
 	WhenWrongKey = "wrong-key"
-	// WhenDegraded fires when a model has too few replicas.
+	// WhenDegraded fires when a model has too few replicas. It also fires when the model has exceeded `deploy.p99_ms` for most of the
+	// last five minutes, with at least 1,000 requests in that time.
 	//
-	// Check `cohort deploy status MODEL` and `cohort node list`, and start the missing workers.
+	// Check `cohort deploy status MODEL` and `cohort node list`. Start the missing workers, add replicas, or roll back.
 	WhenDegraded = "deployment-degraded"
 	// WhenLeaderFlaps fires when the Raft leader has changed three times in ten minutes. Each change delays writes by
 	// about a second.
@@ -89,6 +90,11 @@ const (
 	// Run `cohort doctor`, and check the coordinator's machine and log. Restart the coordinator or replace it. See
 	// `cohort docs operations`.
 	WhenCoordinatorLost = "coordinator-lost"
+	// WhenTwoVoters fires when exactly two coordinators vote, because losing either stops all writes. The rule's `for` delay
+	// restarts whenever a joining coordinator makes progress.
+	//
+	// Add a third coordinator, or read the log of the coordinator that is joining. See `cohort docs high-availability`.
+	WhenTwoVoters = "two-voters"
 	// WhenQuorumLost fires when a coordinator has had no leader, or the leader has been unable to commit, for at least 30 seconds.
 	// That coordinator notifies the receivers itself, so the alert is not listed and cannot be acknowledged. If no rule watches this
 	// condition, the rules of `coordinator-lost` apply.
@@ -174,7 +180,7 @@ func AlertConditions() []string {
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenQuorumLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
-		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey, WhenHistoriesStale, WhenLinkBroken,
+		WhenErasureOverdue, WhenSkipped, WhenTokenExpiring, WhenMaskKey, WhenHistoriesStale, WhenLinkBroken, WhenTwoVoters,
 	}
 }
 
@@ -203,6 +209,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenBackupLate, When: WhenBackupLate, For: "2h", Again: "24h"},
 		{Name: WhenBlobLost, When: WhenBlobLost, Again: "4h"},
 		{Name: WhenCoordinatorLost, When: WhenCoordinatorLost, For: "1m", Again: "4h"},
+		{Name: WhenTwoVoters, When: WhenTwoVoters, For: "1h", Again: "24h"},
 		{Name: WhenQuorumLost, When: WhenQuorumLost, For: "30s", Again: "4h"},
 		{Name: WhenDiskFull, When: WhenDiskFull, For: "1m", Again: "4h"},
 		{Name: WhenCertificateEnds, When: WhenCertificateEnds, Again: "24h"},

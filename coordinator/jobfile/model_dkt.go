@@ -10,6 +10,7 @@ var _ = DefineModel(ModelKind{
 	Lazy:  true,
 	Check: checkDKT,
 	Size:  sizeOfDKT,
+	Work:  workOfDKT,
 	Unserved: func(m ModelSpec) string {
 		if m.Engine == "graph" {
 			return "replicas can serve only models of engine kernels, not graph"
@@ -31,6 +32,15 @@ func sizeOfDKT(m ModelSpec, skills int64) ModelSize {
 	size.Parameters = skills*(2*embed+hidden+1) + layers*gates*(embed+hidden+1)
 	return size
 }
+
+// workOfDKT counts a recurrent product for each layer, and an input product for each layer above the first, which reads a table.
+func workOfDKT(m ModelSpec) int64 {
+	products := 2*max(m.Layers, 1) - 1
+	return int64(products) * workOfLSTMProduct(m.Hidden)
+}
+
+// workOfLSTMProduct returns the multiply-adds of one product of a state with the weights of four gates.
+func workOfLSTMProduct(hidden int) int64 { return 4 * int64(hidden) * int64(hidden) }
 
 func checkDKT(report Report, s *ModelSpec) {
 	if s.Engine != "" {

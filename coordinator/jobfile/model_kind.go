@@ -42,6 +42,7 @@ type ModelKind struct {
 	CheckTraining func(report Report, t *TrainSpec)         // reports the kind-specific errors in the train section
 	Unserved      func(m ModelSpec) string                  // returns why replicas cannot serve a model, or ""
 	Size          func(m ModelSpec, skills int64) ModelSize // estimates the model's size, for memory reservations
+	Work          func(m ModelSpec) int64                   // estimates the multiply-adds with which a replica reads one answer
 }
 
 // Report records an error in the job file key at path. The message is appended to the path, so it reads like "is %d; it
@@ -132,6 +133,16 @@ func (m ModelSpec) Size(skills int64) ModelSize {
 		return size(m, skills)
 	}
 	return ModelSize{}
+}
+
+// WorkPerAnswer estimates the multiply-adds with which a replica reads one answer. It ignores the numbers of skills and items, so
+// retraining with the same settings does not change it.
+func (m ModelSpec) WorkPerAnswer() int64 {
+	const overhead = 1000 // for decoding and looking up the answer, which even a model without a network does
+	if work := m.Describe().Work; work != nil {
+		return overhead + work(m)
+	}
+	return overhead
 }
 
 // Unserved returns the reason why replicas cannot serve a model with these settings, or "" if they can.

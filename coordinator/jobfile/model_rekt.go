@@ -20,7 +20,11 @@ var _ = DefineModel(ModelKind{
 	Size: func(m ModelSpec, skills int64) ModelSize {
 		return ModelSize{Parameters: skills * int64(m.Hidden), Units: int64(m.Hidden)}
 	},
+	Work: func(m ModelSpec) int64 { return rektProducts * workOfLSTMProduct(m.Hidden) },
 })
+
+// rektProducts counts an input product and a recurrent product for each of the three LSTMs.
+const rektProducts = 6
 
 // rektUnitGroup is the number of hidden units that the kernels of rekt compute together.
 const rektUnitGroup = 32

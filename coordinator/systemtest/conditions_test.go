@@ -166,6 +166,11 @@ var conditions = map[string]func(s *troubled) (end func()){
 		s.stopCoordinator(lost, false)
 		return func() { s.startCoordinator(lost) }
 	},
+	jobfile.WhenTwoVoters: func(s *troubled) func() {
+		removed := s.followers()[0]
+		s.removeLostCoordinator(removed)
+		return func() { s.rejoin(removed, func(*coordinator.Config) {}) }
+	},
 	jobfile.WhenQuorumLost: func(s *troubled) func() {
 		s.stopCoordinator("c1", false)
 		s.stopCoordinator("c2", false)

@@ -41,6 +41,8 @@ type symptoms struct {
 	EverFaulty []string // had a wire.Coordinator.Fault at some time while they were alive
 
 	DoctorSeesOutage bool
+	DoctorSeesTwo    bool     // only two coordinators vote
+	DoctorSeesNoLogs bool     // a stream server is not ready
 	Blamed           []string // named by the doctor's warnings and failures
 }
 
@@ -68,7 +70,7 @@ type observedCluster struct {
 
 // watchedConditions are the alert conditions that a half-broken machine can cause.
 func watchedConditions() []string {
-	return []string{jobfile.WhenCoordinatorLost, jobfile.WhenQuorumLost, jobfile.WhenDiskFault, jobfile.WhenLinkBroken}
+	return []string{jobfile.WhenCoordinatorLost, jobfile.WhenTwoVoters, jobfile.WhenQuorumLost, jobfile.WhenDiskFault, jobfile.WhenLinkBroken}
 }
 
 func startObservedCluster(t *testing.T) *observedCluster {
@@ -265,6 +267,8 @@ func (c *observedCluster) observeDoctor(s *symptoms) {
 	for _, f := range report.Findings {
 		if f.Status != "ok" && f.Check != jobfile.WhenOverloaded {
 			text += fmt.Sprintln(f.Check, f.Detail)
+			s.DoctorSeesTwo = s.DoctorSeesTwo || f.Check == jobfile.WhenTwoVoters
+			s.DoctorSeesNoLogs = s.DoctorSeesNoLogs || f.Check == "jetstream"
 		}
 	}
 	c.t.Log("doctor:", text)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator"
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/wire"
 )
@@ -96,6 +97,22 @@ func halfFaults() []halfFault {
 				}
 				return c.machines.healDisks
 			},
+		},
+		{
+			name: "a coordinator with a new disk cannot copy the blobs", begin: (*observedCluster).stallJoin,
+			want: symptoms{NotReady: c3, NotServing: c3, DoctorSeesTwo: true, Blamed: c3},
+		},
+		{
+			name: "a lost coordinator was removed",
+			begin: func(c *observedCluster) func() {
+				c.removeLostCoordinator("c3")
+				return func() { c.rejoin("c3", func(*coordinator.Config) {}) }
+			},
+			want: symptoms{Silent: c3, DoctorSeesTwo: true},
+		},
+		{
+			name: "a coordinator cannot write job logs", begin: (*observedCluster).breakJobLogs,
+			want: symptoms{DoctorSeesNoLogs: true, Blamed: c3},
 		},
 		{name: "overload", begin: (*observedCluster).overload, want: symptoms{Shed: c1}},
 		{name: "rolling restart", begin: (*observedCluster).restartInTurn},

@@ -44,6 +44,8 @@ type Checkup struct {
 	// KnownMasks has the fingerprints of all mask keys with which the coordinator reads histories, including the public key.
 	// Older releases omit it, and read histories only with the key in Mask.
 	KnownMasks []string `json:"known_masks,omitempty"`
+	// CopiedBlobs counts the missing blobs that the coordinator has copied since its start. It rises while the coordinator joins.
+	CopiedBlobs int64 `json:"copied_blobs,omitempty"`
 	// StateHash is the hash of the replicated state after the log entry StateIndex. All coordinators hash the same entry, once an hour.
 	StateHash  string `json:"state_hash,omitempty"`
 	StateIndex uint64 `json:"state_index,omitempty"`

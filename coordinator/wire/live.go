@@ -22,6 +22,9 @@ type LiveStats struct {
 	// LatencyComparison compares the version's latency with that of the version that a rollback would return to. It is
 	// present only while the version exceeds the deployment's latency threshold.
 	LatencyComparison *LatencyComparison `json:"latency_comparison,omitempty"`
+	// RelativeWork is the version's work per answer, as a multiple of that of the version that a rollback would return to. It follows
+	// from the models' shapes, and is present only while the version exceeds the deployment's latency threshold.
+	RelativeWork float64 `json:"relative_work,omitempty"`
 }
 
 // LatencyComparison compares two versions on slow requests that the gateways have repeated on both.

@@ -434,4 +434,6 @@ const (
 	// RepeatedExports lets an overwritten file lose answers, and the later file decide between equal revisions. It also stops a run
 	// whose guessed merges would remove many students.
 	RepeatedExports = 28
+	// TwoVoterAlerts lets a stored alert rule watch the condition two-voters.
+	TwoVoterAlerts = 28
 )

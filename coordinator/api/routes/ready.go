@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"syscall"
 	"time"
 
@@ -20,9 +21,10 @@ func (a *api) probeRoutes() []route.Route {
 		route.Anywhere("GET /metrics", route.Readers, route.Raw(nil, route.Text, a.getMetrics), "Get metrics in the Prometheus text format"),
 		route.Anywhere("GET /live", route.Anyone, route.NoBody(a.getLive), "Liveness probe: check that the coordinator is running, with or without a leader"),
 		route.Anywhere("GET /ready", route.Anyone, route.NoBody(a.getReady),
-			"Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up, can write to its disk, and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason"),
+			"Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up, votes, can write to its disk, "+
+				"and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason"),
 		route.Anywhere("GET /serving", route.Anyone, route.NoBody(a.getServing),
-			"Load balancer probe: check that this coordinator has caught up since its start and is not shutting down, "+
+			"Load balancer probe: check that this coordinator has caught up and had a vote since its start, that it is not shutting down, "+
 				"and that no disk fault blocks its predictions while another coordinator is healthy. It needs no quorum"),
 		route.Anywhere("GET /v1/status", route.Known, readHandler(a, a.getStatus), "Get the status of the responding coordinator and the current leader"),
 	}
@@ -41,8 +43,8 @@ func (a *api) noLeader() error {
 // needs a few milliseconds.
 const catchUpWait = time.Second
 
-// getReady succeeds if the cluster accepts writes and this node has applied everything that was committed before the
-// request. A rolling restart must wait for this, because a lagging node cannot replace the node that is restarted next.
+// getReady succeeds if the cluster accepts writes, and this node votes and has applied everything that was committed before the
+// request. A rolling restart must wait for this, because only such a node can replace the node that is restarted next.
 func (a *api) getReady(r *http.Request) (wire.ReadyReply, error) {
 	question := r.Header.Get(headerLogOnly)
 	if question == "" {
@@ -58,7 +60,21 @@ func (a *api) getReady(r *http.Request) (wire.ReadyReply, error) {
 			return wire.ReadyReply{}, err
 		}
 	}
-	return a.catchUp(r, askForWrites)
+	ready, err := a.catchUp(r, askForWrites)
+	if err != nil {
+		return wire.ReadyReply{}, err
+	}
+	return ready, a.checkVote()
+}
+
+// checkVote fails unless this node is a voter. A node with a new disk has the log long before it has the blobs, and votes only then.
+// The node must have caught up, because an earlier part of the log may list it as a voter.
+func (a *api) checkVote() error {
+	voters, err := a.Consensus.Voters()
+	if err != nil || slices.Contains(voters, a.ID) {
+		return err
+	}
+	return &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " does not vote yet: it is still copying the cluster's files"}
 }
 
 // headerLogOnly marks a follower's request to the leader's /ready. The follower asks only about the leader's Raft log, so the
@@ -83,8 +99,9 @@ func (a *api) checkDisk() error {
 	return nil
 }
 
-// getServing reports whether a load balancer should send requests to this node. Once the node has caught up, the result
-// does not depend on a leader, because predictions need no quorum.
+// getServing reports whether a load balancer should send requests to this node. Once the node has caught up and votes, the
+// result does not depend on a leader, because predictions need no quorum. Kubernetes replaces the next pod after the first success, so that
+// needs the vote. A cluster still forms, because coordinators join through their pods' names, which resolve before they are ready.
 //
 // A stalled or failing audit trail blocks predictions. That fails the probe only if another coordinator can take them,
 // because equal disks often fail together.
@@ -104,6 +121,9 @@ func (a *api) getServing(r *http.Request) (wire.ServingReply, error) {
 			if _, err := a.catchUp(r, askForIndex); err != nil {
 				return wire.ServingReply{}, err
 			}
+		}
+		if err := a.checkVote(); err != nil {
+			return wire.ServingReply{}, err
 		}
 		a.hasServed.Store(true)
 	}

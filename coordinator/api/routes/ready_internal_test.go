@@ -88,6 +88,32 @@ func TestReady_FailsUntilFollowerCatchesUp(t *testing.T) {
 	}
 }
 
+func TestProbes_FailUntilTheCoordinatorVotes(t *testing.T) {
+	t.Parallel()
+	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(w).Encode(wire.ReadyReply{Ready: true, Leader: "c2"})
+	}))
+	defer leader.Close()
+	for id, want := range map[string]int{"c1": http.StatusOK, "c3": http.StatusServiceUnavailable} {
+		a := newAPI(Deps{
+			ID: id, State: state.New(), Consensus: followingC2{}, Logger: slog.New(slog.DiscardHandler),
+			Election: FakeNode{Leader: leader.URL}, Transport: http.DefaultTransport,
+		})
+		for _, path := range []string{"/ready", "/serving"} {
+			w := httptest.NewRecorder()
+			a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+			if w.Code != want {
+				t.Errorf("%s of %s: status = %d (%s), want %d", path, id, w.Code, w.Body, want)
+			}
+		}
+	}
+}
+
+// followingC2 is a follower in a cluster whose voters are c1 and the leader c2.
+type followingC2 struct{ leaderless }
+
+func (followingC2) Leader() (id, addr string) { return "c2", "" }
+
 // A coordinator that is still reading its log responds to every request by saying that it is starting.
 func TestStartup_RespondsThatCoordinatorIsStarting(t *testing.T) {
 	for _, path := range []string{"/health", "/ready", "/invocations", "/v1/jobs", "/"} {

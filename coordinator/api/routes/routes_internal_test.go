@@ -283,6 +283,7 @@ func (leading) VerifyLeader(context.Context) error { return nil }
 func (leading) Serving() (context.Context, bool)   { return context.Background(), true }
 func (leading) Stall() error                       { return nil }
 func (leading) Committing() context.Context        { return context.Background() }
+func (leading) Voters() ([]string, error)          { return []string{"c1"}, nil }
 func (leading) CaughtUp() bool                     { return true }
 
 // following is a node that is a follower.
@@ -290,6 +291,7 @@ type following struct{ Consensus }
 
 func (following) Serving() (context.Context, bool) { return nil, false }
 func (following) Stall() error                     { return nil }
+func (following) Voters() ([]string, error)        { return []string{"c1", "c2"}, nil }
 func (following) CaughtUp() bool                   { return true }
 
 // starting is a node that has just started.

@@ -11,6 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cohort/dataplane/lake"
@@ -71,7 +72,8 @@ type Config struct {
 // goroutines.
 type Store struct {
 	Config
-	syncing sync.Mutex // held for the duration of Sync, which may be long
+	syncing sync.Mutex   // held for the duration of Sync, which may be long
+	copied  atomic.Int64 // see Copied
 
 	mu        sync.Mutex           // guards the fields below
 	removedAt map[string]time.Time // when Remove was called, by hash; see removalMemory

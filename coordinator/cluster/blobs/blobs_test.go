@@ -246,6 +246,9 @@ func TestSync_CopiesBlobsMissedWhileOffline(t *testing.T) {
 			t.Errorf("%s: held is %t", text, k == 4)
 		}
 	}
+	if got := all[2].store.Copied(); got != 8 {
+		t.Errorf("copied blobs = %d, want 8", got)
+	}
 }
 
 func TestSync_SkipsRemovedBlob(t *testing.T) {

@@ -130,9 +130,14 @@ func (s *Store) copyOne(ctx context.Context, m Member, isWanted copyFilter, hash
 		return err
 	case s.wasRemoved(hash): // removed during the copy
 		return s.Own.Remove(hash)
+	default:
+		s.copied.Add(1)
 	}
 	return nil
 }
+
+// Copied returns the number of blobs that Sync has copied since the store was created.
+func (s *Store) Copied() int64 { return s.copied.Load() }
 
 // removalMemory is how long Sync skips a blob that was removed locally. The other coordinators may need some time to
 // remove their copies.

@@ -24,11 +24,12 @@ type Facts struct {
 	BackupEvery   int64 // milliseconds between backups; 0 if none are scheduled
 
 	Coordinators []wire.Coordinator
-	Checkups     map[string]wire.Checkup     // latest health report of each coordinator, by ID
-	ClockOffsets map[string]time.Duration    // how far each coordinator's clock is ahead of this coordinator's, by ID
-	Machines     map[string]*wire.MachineUse // resource usage of each worker, by ID
-	WrongKeys    map[string][]string         // items that probably have a wrong answer key, by model
-	Live         map[string][]wire.LiveDay   // the last week's daily figures, by model
+	Checkups     map[string]wire.Checkup        // latest health report of each coordinator, by ID
+	ClockOffsets map[string]time.Duration       // how far each coordinator's clock is ahead of this coordinator's, by ID
+	Machines     map[string]*wire.MachineUse    // resource usage of each worker, by ID
+	WrongKeys    map[string][]string            // items that probably have a wrong answer key, by model
+	Live         map[string][]wire.LiveDay      // the last week's daily figures, by model
+	Traffic      map[string]wire.TrafficHistory // by model
 
 	// BlockingReasons describes the model versions that delay the certificates of some erased students. It may be nil.
 	BlockingReasons func(students []*wire.ForgottenStudent) []string

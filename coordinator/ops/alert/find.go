@@ -43,6 +43,7 @@ func findProblems(in Input) map[string][]problem {
 	findLateBackup(in, add)
 	findLostBlobs(in, add)
 	findLostCoordinators(in, add)
+	findTwoVoters(in, add)
 	findFullDisks(in, add)
 	findExpiringCertificates(in, add)
 	findExpiringTokens(in, add)

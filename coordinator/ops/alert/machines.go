@@ -42,6 +42,28 @@ func findLostCoordinators(in Input, add func(string, problem)) {
 	}
 }
 
+// findTwoVoters adds a problem if the cluster has two voters. The problem's key includes the progress of the joining coordinators, so
+// that any progress restarts the rule's delay.
+func findTwoVoters(in Input, add func(string, problem)) {
+	voters := 0
+	p := problem{
+		key: "voters", parts: []string{"voters"}, text: "only two coordinators vote, so losing or restarting either stops all writes",
+		todo: `Add a third coordinator. See "cohort docs high-availability"`,
+	}
+	for _, c := range in.Facts.Coordinators {
+		switch {
+		case c.Voter:
+			voters++
+		case c.Raft != "":
+			p.key += fmt.Sprintf(" %s:%d", c.ID, in.Facts.Checkups[c.ID].CopiedBlobs)
+			p.todo = fmt.Sprintf("Coordinator %s is joining, and votes once it has copied all files. If this lasts, check its log", c.ID)
+		}
+	}
+	if voters == 2 {
+		add(jobfile.WhenTwoVoters, p)
+	}
+}
+
 // isUp reports whether a coordinator counts toward the quorum. A leader's own fault is a lost quorum, not a lost coordinator.
 func isUp(c wire.Coordinator) bool { return c.Alive && (c.Leader || c.Fault == "") }
 

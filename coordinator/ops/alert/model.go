@@ -11,7 +11,7 @@ import (
 )
 
 // findDeploymentProblems adds the problems of deployments: automatic rollbacks, drift of live answers, wrong answer keys,
-// and too few ready replicas.
+// too few ready replicas, and slow responses.
 func findDeploymentProblems(in Input, add func(string, problem)) {
 	v := in.View
 	for _, d := range v.Deployments(nil) {
@@ -33,6 +33,7 @@ func findDeploymentProblems(in Input, add func(string, problem)) {
 		for _, item := range in.Facts.WrongKeys[d.Model] {
 			add(jobfile.WhenWrongKey, problem{key: d.Model + "/" + item, labels: labels, item: item})
 		}
+		findSlowModel(in, d, add)
 		if text := degradedVersion(d, v.Replicas(d.Model)); text != "" {
 			add(jobfile.WhenDegraded, problem{
 				key: d.Model, labels: labels, text: text,

@@ -91,7 +91,7 @@ func (r *rollout) findBreaches(s wire.LiveStats, last Health) []breach {
 }
 
 // latencyBreach returns the breach of a version that exceeds the latency threshold. ok is false unless the previous version
-// is clearly faster or has no replica. The rollout then continues, because waiting would make neither version faster, and
+// is clearly cheaper or faster, or has no replica. The rollout then continues, because waiting would make neither version faster, and
 // would postpone all later versions.
 func (r *rollout) latencyBreach(s wire.LiveStats, last Health) (b breach, ok bool) {
 	version, baseline := r.d.Trial()
@@ -104,9 +104,6 @@ func (r *rollout) latencyBreach(s wire.LiveStats, last Health) (b breach, ok boo
 		return breach{threshold: uncomparedLatency, text: text + "; the previous version had no replica for a comparison"}, true
 	}
 
-	c := s.LatencyComparison
-	if c == nil || c.Version != baseline || !c.BaselineFaster {
-		return breach{}, false
-	}
-	return breach{threshold: "p99_ms", text: text + "; " + shadow.DescribeLatency(c)}, true
+	cause := shadow.ExplainSlowness(s, baseline)
+	return breach{threshold: "p99_ms", text: text + "; " + cause}, cause != ""
 }

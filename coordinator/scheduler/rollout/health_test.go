@@ -36,13 +36,16 @@ func setReplicasReady(h *schedulertest.Traffic, version int, isReady bool) {
 	h.Ready()
 }
 
-func TestRollout_RollsBackSlowVersionOnlyIfPreviousIsFaster(t *testing.T) {
+func TestRollout_RollsBackSlowVersionOnlyIfPreviousIsCheaperOrFaster(t *testing.T) {
 	equallySlow := &wire.LatencyComparison{Version: 1, Requests: 8, CandidateMS: 290, BaselineMS: 280}
 	for _, c := range []struct {
 		name         string
 		comparison   *wire.LatencyComparison
+		work         float64
 		wantRollback bool
 	}{
+		{name: "costlier", comparison: equallySlow, work: 1.5, wantRollback: true},
+		{name: "slightly costlier", comparison: equallySlow, work: 1.49},
 		{name: "clearly faster", comparison: fasterVersion(1), wantRollback: true},
 		{name: "equally slow", comparison: equallySlow},
 		{name: "missing figure"},
@@ -52,7 +55,7 @@ func TestRollout_RollsBackSlowVersionOnlyIfPreviousIsFaster(t *testing.T) {
 			t.Run(c.name+"/"+strategy, func(t *testing.T) {
 				h := newTrial(t, strategy)
 				h.Live[1] = healthy(1) // other requests, so it is no evidence
-				h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: c.comparison}
+				h.Live[2] = wire.LiveStats{Requests: 100, P99MS: 300, LatencyComparison: c.comparison, RelativeWork: c.work}
 				h.Pass(11 * time.Minute) // both canary steps
 
 				wantVersion := 2

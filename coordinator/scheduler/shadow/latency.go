@@ -91,3 +91,17 @@ func DescribeLatency(c *wire.LatencyComparison) string {
 	return fmt.Sprintf("on the same %d requests, it took %.1f ms on average%s against %.1f ms for version %d",
 		c.Requests, c.CandidateMS, queued, c.BaselineMS, c.Version)
 }
+
+// costlierFactor is the relative work from which a slow candidate is blamed, whatever the pairs show.
+const costlierFactor = 1.5
+
+// ExplainSlowness says why a candidate that exceeds the latency threshold is at fault, or returns "" if the baseline may be as slow.
+func ExplainSlowness(s wire.LiveStats, baseline int) string {
+	if s.RelativeWork >= costlierFactor {
+		return fmt.Sprintf("it needs %.1f times the work per answer of version %d", s.RelativeWork, baseline)
+	}
+	if c := s.LatencyComparison; c != nil && c.Version == baseline && c.BaselineFaster {
+		return DescribeLatency(c)
+	}
+	return ""
+}

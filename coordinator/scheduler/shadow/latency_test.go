@@ -87,3 +87,11 @@ func TestPairs_DropEarlierFigures(t *testing.T) {
 		})
 	}
 }
+
+func TestExplainSlowness_BlamesACostlierCandidate(t *testing.T) {
+	for work, want := range map[float64]string{1.49: "", 1.5: "it needs 1.5 times the work per answer of version 1"} {
+		if got := shadow.ExplainSlowness(wire.LiveStats{RelativeWork: work}, 1); got != want {
+			t.Errorf("relative work %g: cause = %q, want %q", work, got, want)
+		}
+	}
+}

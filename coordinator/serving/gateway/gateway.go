@@ -41,6 +41,8 @@ type Config struct {
 	// TrainingData looks up students' answers in the dataset that a version reads. If it is nil, a history has only
 	// attempts.
 	TrainingData *history.Store
+	// WorkPerAnswer returns jobfile.ModelSpec.WorkPerAnswer for a version. If it is nil, versions are compared only by their latency.
+	WorkPerAnswer func(ctx context.Context, model string, version int) (int64, error)
 	// Serving reports whether this node is the leader. The context is cancelled when the node loses the leadership.
 	Serving func() (context.Context, bool)
 	// Contact reports whether this node knows a leader.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -39,6 +40,7 @@ type latencySample struct {
 	slow   prepareFunc // repeats the candidate's latest slow request; nil if there is none
 	slowAt time.Time   // when that request ended
 	pairs  shadow.Pairs
+	work   float64 // see wire.LiveStats.RelativeWork; 0 until it is known
 }
 
 // reuseSample returns the sample that t has for a model's trial, or a new one. It returns nil if there is nothing to
@@ -98,11 +100,37 @@ func (s *latencySample) listPairs() []wire.LatencyPair {
 	return s.pairs.List()
 }
 
+func (s *latencySample) relativeWork() float64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.work
+}
+
+// compareWork sets the relative work of a model's sample, unless it is known. The latency pairs cannot show a version that is slow only
+// because it cannot keep up: they discount its queue, and its load also delays the baseline on the same worker.
+func (g *Gateway) compareWork(ctx context.Context, m *model) {
+	if g.WorkPerAnswer == nil || m.sample.relativeWork() > 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
+	defer cancel()
+	candidate, candidateErr := g.WorkPerAnswer(ctx, m.name, m.sample.Candidate)
+	baseline, baselineErr := g.WorkPerAnswer(ctx, m.name, m.sample.Baseline)
+	if err := errors.Join(candidateErr, baselineErr); err != nil {
+		g.Logger.Debug("a version's work was not compared with the previous version's", "model", m.name, "error", err)
+		return
+	}
+	m.sample.mu.Lock()
+	defer m.sample.mu.Unlock()
+	m.sample.work = float64(candidate) / float64(baseline)
+}
+
 // runLatencySamples repeats slow requests until ctx ends.
 func (g *Gateway) runLatencySamples(ctx context.Context) {
 	for sleep.For(ctx, repeatPause) {
 		for _, m := range g.table.Load().models {
 			if m.sample != nil {
+				g.compareWork(ctx, m)
 				g.repeatSlowRequest(ctx, m)
 			}
 		}

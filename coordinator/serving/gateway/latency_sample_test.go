@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -34,6 +35,26 @@ func (f *fake) cachedStudents() (keys []string) {
 		}
 	}
 	return keys
+}
+
+func TestCompareWork_TriesAgainUntilBothShapesAreKnown(t *testing.T) {
+	o := newFakeCluster(t, "")
+	o.deployTrial(newFake(t), newFake(t))
+	o.attempt("ann", "1", "s1", true)
+	missing := io.ErrUnexpectedEOF
+	other := &Gateway{Config: Config{Logger: o.Logger}} // the fake cluster's gateway is running, so its configuration must not change
+	other.WorkPerAnswer = func(_ context.Context, _ string, version int) (int64, error) { return int64(version), missing }
+
+	other.compareWork(t.Context(), o.table.Load().models["m"])
+	if got := o.Live("m")[2].RelativeWork; got != 0 {
+		t.Errorf("relative work without manifests = %g, want 0", got)
+	}
+
+	missing = nil
+	other.compareWork(t.Context(), o.table.Load().models["m"])
+	if got := o.Live("m")[2].RelativeWork; got != 2 {
+		t.Errorf("relative work = %g, want 2", got)
+	}
 }
 
 func TestRepetition_BypassesCachesAndStatistics(t *testing.T) {

@@ -104,7 +104,7 @@ func (g *Gateway) localWindows(now time.Time, model string) map[string]map[int]w
 	return byModel
 }
 
-// addLatencyComparison adds the result of all gateways' latency pairs to the live statistics of a slow candidate.
+// addLatencyComparison adds the result of all gateways' latency pairs, and the relative work, to the live statistics of a slow candidate.
 func (g *Gateway) addLatencyComparison(model string, windows map[int][]wire.LiveWindow, byVersion map[int]wire.LiveStats) {
 	sample := g.sampleOf(model)
 	if sample == nil {
@@ -119,6 +119,7 @@ func (g *Gateway) addLatencyComparison(model string, windows map[int][]wire.Live
 		pairs = append(pairs, window.Pairs...)
 	}
 	stats.LatencyComparison = shadow.CompareLatency(pairs, sample.Baseline, sample.P99MS)
+	stats.RelativeWork = sample.relativeWork()
 	byVersion[sample.Candidate] = stats
 }
 

@@ -77,5 +77,10 @@ func (g *Gateway) showTraffic(r *http.Request) (wire.TrafficHistory, error) {
 	if err != nil {
 		return wire.TrafficHistory{}, err
 	}
-	return g.traffic.lastHour(time.Now(), m.name), nil
+	return g.Traffic(m.name), nil
+}
+
+// Traffic returns a model's traffic in the last hour. Only the leader has any.
+func (g *Gateway) Traffic(model string) wire.TrafficHistory {
+	return g.traffic.lastHour(time.Now(), model)
 }

@@ -42,6 +42,7 @@ func checkSettings(text string, level int) error {
 		jobfile.WhenMaskKey:         featurelevel.AlertEvents,
 		jobfile.WhenHistoriesStale:  featurelevel.RenamedPipelines,
 		jobfile.WhenLinkBroken:      featurelevel.UnreachablePeers,
+		jobfile.WhenTwoVoters:       featurelevel.TwoVoterAlerts,
 		jobfile.WhenRunFinished:     featurelevel.AlertEvents,
 		jobfile.WhenPromoted:        featurelevel.AlertEvents,
 	}

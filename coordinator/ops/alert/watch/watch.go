@@ -38,6 +38,7 @@ type Config struct {
 	Machine      func(worker string) *wire.MachineUse                         // returns a worker's resource usage, or nil if it is unknown
 	Live         func(context.Context, *state.View) map[string][]wire.LiveDay // returns alert.Facts.Live
 	WrongKeys    func(context.Context) map[string][]string                    // returns the items whose answer key is probably wrong, by model; may be nil
+	Traffic      func(model string) wire.TrafficHistory                       // returns the leader's record of the last hour
 	// Settings calls f with the current settings, and again after each change, until ctx ends. The context of f is
 	// cancelled when ctx ends or the settings change.
 	Settings func(ctx context.Context, f func(ctx context.Context, settings Settings))
@@ -199,9 +200,13 @@ func (w *watcher) facts(ctx context.Context, v *state.View) alert.Facts {
 	return f
 }
 
-// addModelFacts adds the live statistics and the wrong answer keys of the deployed models.
+// addModelFacts adds the live statistics, the traffic and the wrong answer keys of the deployed models.
 func (w *watcher) addModelFacts(ctx context.Context, v *state.View, f *alert.Facts) {
 	f.Live = w.Live(ctx, v)
+	f.Traffic = map[string]wire.TrafficHistory{}
+	for _, d := range v.Deployments(nil) {
+		f.Traffic[d.Model] = w.Traffic(d.Model)
+	}
 	if w.WrongKeys != nil {
 		f.WrongKeys = w.WrongKeys(ctx)
 	}
