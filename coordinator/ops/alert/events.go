@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -42,11 +43,21 @@ func Events(v *state.View, rules []jobfile.AlertRule, now int64) (events []wire.
 }
 
 func findFinishedRuns(v *state.View, since int64) (found []problem) {
+	// A schedule may be deleted before the notice of its last run is sent, so the newest jobs count too.
+	isOther := func(j *wire.Job) bool { return j.Schedule == "" || j.Ended <= since || v.IsBackfillRun(j) }
+	runs := slices.DeleteFunc(v.Jobs(nil, maxJobs), isOther)
 	for _, s := range v.Schedules(nil) {
 		for _, run := range s.Runs {
-			if j, ok := v.Job(nil, run.Job); ok && j.Status.Final() && j.Ended > since {
-				found = append(found, problem{key: j.ID, labels: jobLabels(j), since: j.Ended, text: describeRun(v, j)})
+			if j, ok := v.Job(nil, run.Job); ok && j.Ended > since {
+				runs = append(runs, j)
 			}
+		}
+	}
+	isListed := map[string]bool{}
+	for _, j := range runs {
+		if j.Status.Final() && !isListed[j.ID] {
+			isListed[j.ID] = true
+			found = append(found, problem{key: j.ID, labels: jobLabels(j), since: j.Ended, text: describeRun(v, j)})
 		}
 	}
 	return found
