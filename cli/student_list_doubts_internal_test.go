@@ -33,6 +33,7 @@ var doubtfulLists = []struct{ name, text, column, wantErr string }{
 	{name: "quoted header", text: "\"x\"\n\"ada@x.org\"\n", wantErr: "line 1"},
 	{name: "title", text: "Our leavers\nada\nben\n", wantErr: "line 1"},
 	{name: "repeated header", text: "student\nada\nStudent\nben\n", wantErr: "line 3"},
+	{name: "second list", text: "Leaving\n700\n701\n\nStaying\n702\n", column: "Leaving", wantErr: "line 5"},
 	{name: "second table", text: "student,form\nu1,8c\n\nu2,8d\n", wantErr: "row 3 is empty"},
 	{name: "subtotal", text: "form;student\n8c;4\n8c;9\n8c Anzahl;2\n8d;11\n", wantErr: "row 4 may have a total"},
 	{name: "role instead of a header", text: "4,student\n7,admin\n", wantErr: "--column"},

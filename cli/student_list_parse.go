@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"cohort/dataplane/format/csv"
 	"cohort/dataplane/mask"
@@ -110,6 +111,10 @@ func isStudentHeader(name string) bool {
 
 // addLines adds the IDs of a single column. lines does not include the header.
 func (l *studentList) addLines(name string, lines []listLine) error {
+	if line, ok := findSecondHeading(lines); ok {
+		return usagef("%s, line %d: %q may be the heading of a second list. Save only the intended IDs as a plain list, without empty lines",
+			name, line.number, line.text)
+	}
 	for _, line := range lines {
 		if err := l.addLine(line); err != nil {
 			return usagef("%s, line %d: %v", name, line.number, err)
@@ -122,6 +127,16 @@ func (l *studentList) addLines(name string, lines []listLine) error {
 		return usagef("%s, line %d: %v", name, lines[0].number, err)
 	}
 	return nil
+}
+
+// findSecondHeading returns the only line without a digit, if it follows an empty line and stands between IDs.
+func findSecondHeading(lines []listLine) (heading listLine, ok bool) {
+	isWord := func(line listLine) bool { return !strings.ContainsFunc(line.text, unicode.IsDigit) }
+	k := slices.IndexFunc(lines, isWord)
+	if k <= 0 || k == len(lines)-1 || slices.ContainsFunc(lines[k+1:], isWord) {
+		return heading, false
+	}
+	return lines[k], lines[k].number > lines[k-1].number+1
 }
 
 func (l *studentList) addLine(line listLine) error {

@@ -51,6 +51,9 @@ func decideAnswers(ctx context.Context, c *config, rows *reading) (answers, erro
 		return answers{}, err
 	}
 	a := answers{events: events, decided: decided{revisionFindings: findings}}
+	if rows.overwrite != nil { // each night reads everything again, but an earlier move is no news
+		a.newlyMoved = max(a.moves.Answers-rows.earlier.Moved, 0)
+	}
 	explainsLosses := findings.moves.Answers > 0 || findings.omitted.Withdrawn > 0
 	if a.isEmpty() || (c.source.Kind == "" && !explainsLosses) {
 		return a, nil

@@ -28,7 +28,7 @@ type revisionFindings struct {
 	lake.RevisionCounts
 	rule       decision.MoveRule
 	moves      lake.Moves
-	newlyMoved int64 // answers that had not moved in the extraction that an increment continues
+	newlyMoved int64 // answers that had not moved in the extraction that an increment or an overwritten file continues
 	omitted    decision.Omitted
 	vacated    int64 // see lake.Revised
 	events     int64 // that the run has read

@@ -16,7 +16,8 @@ import (
 // and it would count twice. Deleted rows and late answers are common too, so a run stops only if the two look related.
 
 const doubledAnswersText = "overwritten files lack %d stored answers from the period that they still cover, and have %d unknown answers in " +
-	"that period. If times or IDs were corrected, these answers would count twice, so nothing was stored. %s. %s"
+	"that period. If times or IDs were corrected, these answers would count twice, so nothing was stored. " +
+	"If accounts or questions were merged, set data.columns.id_unique to true, and map data.columns.id and updated. %s. %s"
 
 // checkOverwrite returns an error if overwritten files may have stored answers in another form, unless the run accepts that. It
 // returns the new value of lake.Extraction.AcceptedMissing.

@@ -131,3 +131,22 @@ func TestOverwrite_WarnsOfSecondTries(t *testing.T) {
 
 	p.expectResult(p.extract(), "in 160 answers, a newer record has both a later time and another outcome", true)
 }
+
+func TestOverwrite_FollowsAMergeAsAdvisedAndCountsItOnce(t *testing.T) {
+	t.Parallel()
+	const count = `"corrected":8`
+	p := newRollingSeries(t, "")
+	p.overwrite(bulkMerged(week(2)), week(3))
+	_, err := p.tryExtract()
+	p.expectError(err, "set data.columns.id_unique to true")
+
+	p.settings.Columns.IDUnique = new(true)
+	p.settings.Columns.Updated = "updated"
+	merged := p.extract()
+	p.expectEvents(merged, slices.Concat(week(1), bulkMerged(week(2)), week(3)))
+	p.expectResult(merged, count, true)
+	p.validated = merged.Outputs["extraction"]
+
+	p.overwrite(bulkMerged(week(2)), week(3), week(4))
+	p.expectResult(p.extract(), count, false)
+}
