@@ -24,6 +24,12 @@ const AdminTokenFile = "admin.token"
 // newAdminTokenFile holds the first admin's token until the token is committed, and is then renamed to AdminTokenFile.
 const newAdminTokenFile = AdminTokenFile + ".new"
 
+// needsFirstAdmin reports whether nobody could administer a cluster that has just got its first CA. Tokens for applications may
+// precede the CA. A later token shows that the cluster is in use, and its admins may have chosen to rely on single sign-on.
+func needsFirstAdmin(tokens []*wire.Token, first wire.Authority) bool {
+	return !slices.ContainsFunc(tokens, func(t *wire.Token) bool { return t.Role == wire.AccessAdmin || t.Created >= first.Since })
+}
+
 // generateAdminToken generates the first admin's token, or reuses the token from an earlier call, and returns the
 // command that registers it. The token is written to disk first, because it is the only way to access the cluster once
 // the command is committed.

@@ -64,3 +64,19 @@ func TestAdminToken_StaysUsableAfterPowerFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestNeedsFirstAdmin_IgnoresOtherRolesFromBeforeTLS(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		token wire.Token
+		want  bool
+	}{
+		"earlier application": {token: wire.Token{Role: wire.AccessApp, Created: 4}, want: true},
+		"earlier admin":       {token: wire.Token{Role: wire.AccessAdmin, Created: 4}},
+		"later application":   {token: wire.Token{Role: wire.AccessApp, Created: 6}},
+	} {
+		if got := needsFirstAdmin([]*wire.Token{&c.token}, wire.Authority{Since: 5}); got != c.want {
+			t.Errorf("%s: needsFirstAdmin = %t, want %t", name, got, c.want)
+		}
+	}
+}

@@ -74,7 +74,7 @@ func (s *Service) publishAuthority(ctx context.Context, v *state.View) {
 		}
 		return // committing the CA changes the state, and the next call then creates the token
 	}
-	if s.DataDir == "" || s.HasStaticAdmin || len(v.Tokens(nil)) > 0 {
+	if s.DataDir == "" || s.HasStaticAdmin || !needsFirstAdmin(v.Tokens(nil), all[0]) {
 		return
 	}
 	token, err := s.generateAdminToken(all[len(all)-1].ID)
