@@ -16,7 +16,7 @@ type deriveBuffers struct {
 	first int             // index in Sums.Rows of the first row of those blocks
 	table []float32       // [rows][gq]: the table's gradient dT for those rows, as float32
 	input []float32       // layer 0's input weights, as packed by packBackward
-	sums  []int64         // gradient of layer 0's Wx, [panels][E][columns]
+	sums  []int64         // gradient of layer 0's Wx, [panels][E][columns]; storeInputs leaves it zero
 	parts [3][]int64      // dE, dWout and dBout by parameter row, for a model with kinds or levels
 	width int             // length of a row of dE: Shape.Embed, rounded up to a multiple of half a panel
 	whole kernels.Derived // whole and flat are intermediate results of Derive
@@ -57,19 +57,23 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 	if err := e.checkSums(p, g); err != nil {
 		return err
 	}
-	to.Reset(e.d.Shape, len(g.Rows))
-	if e.d.Direct() || len(g.Rows) == 0 {
-		return nil
-	}
 	v := &e.derive
 	v.runs = kernels.ShareBlocks(g.Rows, rank, size, v.runs[:0])
-	if len(v.runs) == 0 {
+	if e.d.Direct() || len(v.runs) == 0 {
+		to.Reset(e.d.Shape, len(g.Rows))
 		return nil
 	}
+	to.Resize(e.d.Shape, len(g.Rows)) // storeInputs overwrites dWx, which is the largest part
+	clear(to.E())
+	clear(to.B())
 	v.first = v.runs[0].First
 	v.table = vector.Resize(v.table, (v.runs[len(v.runs)-1].End-v.first)*e.d.gq)
 	e.call = call{sums: g, derived: to, params: p}
-	return e.runPhases(packInput, deriveRows, deriveInputs, storeInputs)
+	err := e.runPhases(packInput, deriveRows, deriveInputs, storeInputs)
+	if err != nil {
+		clear(v.sums)
+	}
+	return err
 }
 
 // checkSums returns an error if the shape of p or g differs from the engine's.
@@ -129,7 +133,6 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 	if first == last {
 		return nil
 	}
-	clear(v.sums[first*size : last*size])
 	t.factors.reset()
 	rows := v.runs[len(v.runs)-1].End - v.first
 	t.block = vector.Resize(t.block, rows*d.Embed)
@@ -149,18 +152,12 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 	return nil
 }
 
-// storeInputs copies thread k's share of layer 0's dWx to the result. Thread 0 also adds up the threads' partial sums
+// storeInputs moves thread k's share of layer 0's dWx to the result. Thread 0 also adds up the threads' partial sums
 // of dB.
 func storeInputs(e *Engine, k int, _ *thread) error {
-	d := e.d
 	v := &e.derive
 	to := e.call.derived
-	first, last := shareOf(d.Embed, k, len(e.threads))
-	for r := range d.gateRuns(0, d.panels()) {
-		for row := first; row < last; row++ {
-			copy(to.Wx()[row*d.Width()+r.at:][:r.n], v.sums[(r.panel*d.Embed+row)*d.columns+r.column:])
-		}
-	}
+	e.movePanels(to.Wx(), v.sums, k, func(to, from []int64) { copy(to, from) })
 	for n := 0; k == 0 && n < len(e.threads); n++ {
 		e.ops.AddSums(to.B(), e.threads[n].bias)
 	}

@@ -28,7 +28,7 @@ func (t *thread) forward(l int) error {
 // preActivate computes the gate pre-activations of a tick's cells into t.z. In layer 0 it skips cells that start a
 // sequence, because their pre-activations equal their rows of the input table (weights.table).
 func (t *thread) preActivate(l int, k tick) {
-	d := t.e.d
+	d := &t.e.d
 	w := &t.wave
 	s := &t.state[l]
 	layer := &t.e.w.layers[l]

@@ -1,6 +1,7 @@
 package cpu
 
 import (
+	"iter"
 	"unsafe"
 
 	"cohort/kernels"
@@ -27,27 +28,54 @@ func (t *thread) product(p product) {
 	if p.rows == 0 {
 		return
 	}
-	d := t.e.d
-	t.products = vector.ProductArgs{
-		A: &p.a[0], ARow: 4 * p.aRow, B: &p.b[0], BPanel: 4 * p.k * d.columns, C: &p.c[0], CRow: 4 * p.cRow,
-		K: p.k, Rows: p.rows, Columns: d.np, Start: &p.start[0], Ahead: t.products.Ahead,
+	d := &t.e.d
+	if p.rounded != nil {
+		for r, start := range p.start[:p.rows] {
+			copy(p.c[r*p.cRow:], unsafe.Slice((*float32)(start), d.np))
+		}
 	}
-	if p.rounded == nil {
-		t.e.ops.Product(&t.products)
-		return
+	for at, columns := range t.strips(d.np, p.k) {
+		t.products = vector.ProductArgs{
+			A: &p.a[0], ARow: 4 * p.aRow, B: &p.b[at*p.k], BPanel: 4 * p.k * d.columns, C: &p.c[at], CRow: 4 * p.cRow,
+			K: p.k, Rows: p.rows, Columns: columns, Start: &p.start[0], At: 4 * at, Ahead: t.products.Ahead,
+		}
+		if p.rounded == nil {
+			t.e.ops.Product(&t.products)
+			continue
+		}
+		t.products.B = &p.rounded.forward[at*p.k]
+		t.products.Start = nil
+		t.products.Add = 1
+		t.bf16.Product(&t.products)
 	}
-	for r, start := range p.start[:p.rows] {
-		copy(p.c[r*p.cRow:], unsafe.Slice((*float32)(start), d.np))
+}
+
+// stripBytes is the approximate size of a strip of weights. A small L2 cache holds two strips.
+const stripBytes = 200 << 10
+
+// strips divides the columns of a packed matrix with the given number of rows, and yields each strip's first column and width. Every
+// other call yields them in reverse. If the matrix exceeds the L2 cache, a tick thus begins with the weights that are still cached.
+func (t *thread) strips(columns, rows int) iter.Seq2[int, int] {
+	return func(yield func(at, width int) bool) {
+		widestTile := 2 * t.e.d.columns
+		width := max(stripBytes/(4*rows*widestTile), 1) * widestTile
+		count := (columns + width - 1) / width
+		t.isReversed = !t.isReversed
+		for k := range count {
+			at := k * width
+			if t.isReversed {
+				at = (count - 1 - k) * width
+			}
+			if !yield(at, min(width, columns-at)) {
+				return
+			}
+		}
 	}
-	t.products.B = &p.rounded.forward[0]
-	t.products.Start = nil
-	t.products.Add = 1
-	t.bf16.Product(&t.products)
 }
 
 // interleave copies np gate gradients to row n of t.z, ordered by unit and then by gate, as gatedProduct reads them.
 func (t *thread) interleave(n int, gates []float32) {
-	d := t.e.d
+	d := &t.e.d
 	t.e.ops.Transpose(t.z[n*d.gq:], kernels.Gates, gates, d.hp, kernels.Gates, d.hp)
 }
 
@@ -55,27 +83,43 @@ func (t *thread) interleave(n int, gates []float32) {
 // writes the result to c. Each entry is summed as (P0 + P1) + …, where the partial sum Pj starts at +0 and covers units
 // 32j to 32j+31, gate by gate within each unit. It prefetches t.products.Ahead as it goes.
 func (t *thread) gatedProduct(rows, columns int, b packed, c []float32, cRow int) {
+	if rows == 0 {
+		return
+	}
+	d := &t.e.d
+	for at, width := range t.strips(columns, d.Width()) {
+		whole := width / d.columns * d.columns
+		if whole > 0 {
+			t.gatedStrip(rows, at, whole, b, c, cRow)
+		}
+		if whole < width {
+			t.gatedStrip(rows, at+whole, width-whole, b, c, cRow)
+		}
+	}
+}
+
+// gatedStrip implements gatedProduct for some columns, starting at column at. They are whole panels, or a single half panel.
+func (t *thread) gatedStrip(rows, at, columns int, b packed, c []float32, cRow int) {
 	const block = kernels.Gates * blockUnits
 	d := &t.e.d
-	whole := columns / d.columns * d.columns
-	for k := 0; k < d.Width() && rows > 0; k += block {
-		for _, part := range [...]struct{ at, columns int }{{0, whole}, {whole, columns - whole}} {
-			if part.columns == 0 {
-				continue
-			}
-			panel := part.at * d.Width()
-			width := min(d.columns, part.columns)
-			t.products = vector.ProductArgs{
-				A: &t.z[k], ARow: 4 * d.gq, B: &b.backward[panel+k*width], BPanel: 4 * d.Width() * d.columns,
-				C: &c[part.at], CRow: 4 * cRow, K: min(block, d.Width()-k), Rows: rows, Columns: part.columns, Add: k, Ahead: t.products.Ahead,
-			}
-			if b.rounded == nil {
-				t.e.ops.Product(&t.products)
-				continue
-			}
-			t.products.B = &b.rounded.backward[panel+t.bf16.PanelRows(k)*width]
-			t.bf16.Product(&t.products)
+	gates := d.Width()
+	width := min(d.columns, columns)
+	p := &t.products
+	for k := 0; k < gates; k += block {
+		// Setting the fields in place is faster than a composite literal, which is built elsewhere and then copied.
+		p.A, p.ARow = &t.z[k], 4*d.gq
+		p.B, p.BPanel = &b.backward[at*gates+k*width], 4*gates*d.columns
+		p.C, p.CRow = &c[at], 4*cRow
+		p.Start, p.At = nil, 0
+		p.Rows, p.Columns = rows, columns
+		p.K = min(block, gates-k)
+		p.Add = k
+		if b.rounded == nil {
+			t.e.ops.Product(p)
+			continue
 		}
+		p.B = &b.rounded.backward[at*gates+t.bf16.PanelRows(k)*width]
+		t.bf16.Product(p)
 	}
 }
 

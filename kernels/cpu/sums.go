@@ -13,6 +13,8 @@ type sums struct {
 	head   rows[int64] // per question id, hp sums for the weights and then one for the bias
 	layers []layerSums
 	counts [kernels.CountLen]int64
+
+	hasPanels bool // the layers' recurrent and input sums may be nonzero, because an error has kept totalTask from moving them
 }
 
 // layerSums are the gradients of a layer's weights. input and bias are empty for layer 0.
@@ -42,10 +44,13 @@ func (s *sums) clear() {
 	s.head.Clear()
 	clear(s.counts[:])
 	for _, l := range s.layers {
-		clear(l.recurrent)
-		clear(l.input)
 		clear(l.bias)
+		if s.hasPanels {
+			clear(l.recurrent)
+			clear(l.input)
+		}
 	}
+	s.hasPanels = true
 }
 
 // zeroedRow returns the row of sums for an id. If the id is new, it adds a row of zeros.
@@ -62,12 +67,13 @@ func totalTask(e *Engine, k int, _ *thread) error {
 	g := e.call.sums
 	totalHead(e, k)
 	for i, t := range e.threads {
+		add := func(to, from []int64) { vector.AddThreadSums(e.ops, to, from, i == 0) }
 		for l, layer := range t.sums.layers {
-			e.addPanels(g.U(l), layer.recurrent, k, i == 0)
+			e.movePanels(g.U(l), layer.recurrent, k, add)
 			if l == 0 {
 				continue
 			}
-			e.addPanels(g.Wx(l), layer.input, k, i == 0)
+			e.movePanels(g.Wx(l), layer.input, k, add)
 			if k == 0 {
 				e.addRow(g.B(l), layer.bias, i == 0)
 			}
@@ -78,6 +84,7 @@ func totalTask(e *Engine, k int, _ *thread) error {
 	}
 	clear(g.Counters())
 	for _, t := range e.threads {
+		t.sums.hasPanels = false
 		for c, v := range t.sums.counts {
 			g.Counters()[c] += v
 		}
@@ -146,14 +153,20 @@ func (e *Engine) addRow(to, from []int64, fresh bool) {
 	}
 }
 
-// addPanels adds a thread's packed sums, [panels][H][columns], to the step's sums, [H][4H]. It handles only thread k's
-// share of the rows. If fresh is true, it overwrites those rows instead.
-func (e *Engine) addPanels(to, from []int64, k int, fresh bool) {
-	d := e.d
-	first, last := shareOf(d.Hidden, k, len(e.threads))
-	for r := range d.gateRuns(0, d.panels()) {
-		for row := first; row < last; row++ {
-			vector.AddThreadSums(e.ops, to[row*d.Width()+r.at:][:r.n], from[(r.panel*d.Hidden+row)*d.columns+r.column:], fresh)
+// movePanels passes each run of packed sums, [panels][rows][columns], to move, with its place in a matrix of shape [rows][4H]. It
+// clears the packed sums while they are cached, which saves a pass over memory. It handles only thread k's share of the rows.
+func (e *Engine) movePanels(to, from []int64, k int, move func(to, from []int64)) {
+	d := &e.d
+	width := d.Width()
+	rows := len(to) / width
+	first, last := shareOf(rows, k, len(e.threads))
+	for panel := range d.panels() {
+		packed := from[(panel*rows+first)*d.columns : (panel*rows+last)*d.columns]
+		for r := range d.gateRuns(panel, panel+1) {
+			for row := first; row < last; row++ {
+				move(to[row*width+r.at:][:r.n], packed[(row-first)*d.columns+r.column:])
+			}
 		}
+		clear(packed)
 	}
 }

@@ -40,6 +40,8 @@ type thread struct {
 	bf16      *vector.BF16 // nil in fp32
 	outer     *vector.OuterSum
 
+	isReversed bool // see strips
+
 	block    []float32 // [table rows][E]: embeddings, for Derive
 	embedded []float32 // [slots][E, padded]: dE of some rows, for Derive
 	bias     []int64   // [4H]: this thread's part of dB of layer 0, for Derive

@@ -29,6 +29,8 @@ const (
 	magic     = 0x32524843
 	headerLen = 56
 	frameLen  = headerLen + tableLen + chunkLen // the longest frame
+	// batchLen is the maximum length of a write. Each write wakes the peer, which costs more than copying a frame.
+	batchLen = 2 * frameLen
 
 	// maxTotal is the limit on the length of a vector, in elements.
 	maxTotal = 1 << 31

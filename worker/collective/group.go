@@ -23,7 +23,7 @@ type Group struct {
 	peers   []*peer // the other members, starting at the next rank
 	timings Timings
 	dense   bool   // see Config.Dense
-	sendBuf []byte // buffer for one outgoing frame
+	sendBuf []byte // buffer for the frames of one write
 
 	started   atomic.Uint32 // calls of Reduce and HandOver that have begun
 	completed atomic.Uint32 // calls that have succeeded
@@ -156,27 +156,35 @@ func (g *Group) reduce(ctx context.Context, h header, v []int64) error {
 	return g.awaitReceived(ctx, phaseGather)
 }
 
-// sendValues sends s to the given peers. The argument at is the header.offset of the first frame.
+// sendValues sends s to the given peers, with several frames in each write. The argument at is the header.offset of the first frame.
 func (g *Group) sendValues(h header, s span, at int, to ...*peer) error {
 	for s.n > 0 {
-		n := min(s.n, chunkVals)
-		h.offset = uint32(at)
-		h.values = uint32(n)
-		if h.kind == kindSparse {
-			h.wide = packRows(g.sendBuf[headerLen:], s, n)
-		} else {
-			h.wide = packValues(g.sendBuf[headerLen:], s.v[:n])
+		length := 0
+		for s.n > 0 && length+frameLen <= len(g.sendBuf) {
+			n := min(s.n, chunkVals)
+			h.offset = uint32(at)
+			length += g.packFrame(g.sendBuf[length:], h, s, n)
+			s = s.skip(n)
+			at += n
 		}
-		frame := g.seal(g.sendBuf, h)
 		for _, p := range to {
-			if err := g.send(p, frame); err != nil {
+			if err := g.send(p, g.sendBuf[:length]); err != nil {
 				return err
 			}
 		}
-		s = s.skip(n)
-		at += n
 	}
 	return nil
+}
+
+// packFrame writes a frame with the first n values of s to b, and returns its length.
+func (g *Group) packFrame(b []byte, h header, s span, n int) int {
+	h.values = uint32(n)
+	if h.kind == kindSparse {
+		h.wide = packRows(b[headerLen:], s, n)
+	} else {
+		h.wide = packValues(b[headerLen:], s.v[:n])
+	}
+	return len(g.seal(b, h))
 }
 
 // awaitReceived waits until all data that receiveInto expects in a phase has arrived. It is woken only once, when the

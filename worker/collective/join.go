@@ -35,7 +35,7 @@ func Join(ctx context.Context, c Config) (*Group, error) {
 		rank := (g.rank + 1 + k) % len(conns)
 		g.peers = append(g.peers, newPeer(rank, g.members[rank].Task, conns[rank]))
 	}
-	g.sendBuf = make([]byte, frameLen)
+	g.sendBuf = make([]byte, batchLen)
 	for _, p := range g.peers {
 		g.wg.Add(2)
 		go g.read(p)

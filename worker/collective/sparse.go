@@ -6,8 +6,9 @@ import "slices"
 // with a table that has one byte for each row, padded to a multiple of 8 bytes. That byte gives the bytes per value in
 // the row: 0 if all values are zero, 4 if all fit into int32, and otherwise 8. The rows follow the table.
 const (
-	rowVals  = 32 // matches the rows of rekt's embeddings, whose length is a multiple of 32
-	tableLen = chunkVals / rowVals
+	rowVals   = 32 // matches the rows of rekt's embeddings, whose length is a multiple of 32
+	tableLen  = chunkVals / rowVals
+	blockRows = blockVals / rowVals
 )
 
 // span is the part of a vector that one member sums. It consists of n values in blocks of blockVals. Consecutive blocks
@@ -90,16 +91,22 @@ func unpackRows(s span, n int, b []byte, add bool) {
 		keep = -1
 	}
 	table, rows := splitPayload(b, n)
-	for k, size := range table {
-		row := s.row(k, n)
+	for k := 0; k < len(table); {
+		size := table[k]
+		end := k + 1
+		for end < len(table) && end%blockRows != 0 && table[end] == size { // decode a block's rows of one size together
+			end++
+		}
+		run := s.v[s.index(k*rowVals):][:min(end*rowVals, n)-k*rowVals]
 		switch {
 		case size == 4:
-			widenValues(row, numbersIn[int32](rows, len(row)), keep)
+			widenValues(run, numbersIn[int32](rows, len(run)), keep)
 		case size == 8:
-			addMasked(row, numbersIn[int64](rows, len(row)), keep)
+			addMasked(run, numbersIn[int64](rows, len(run)), keep)
 		case !add:
-			clear(row)
+			clear(run)
 		}
-		rows = rows[int(size)*len(row):]
+		rows = rows[int(size)*len(run):]
+		k = end
 	}
 }
