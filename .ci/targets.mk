@@ -25,7 +25,7 @@ sbom: $(BUILD) # write a CycloneDX SBOM of the binary's modules and licences to 
 
 ## Benchmarks
 
-scale: # measure the speedup from 1 to 8 real workers; MODEL=ReKT, Throttled, Evaluation, Pipeline or DKT selects one benchmark
+scale: # measure the speedup from 1 to 8 real workers; MODEL=ReKT, Throttled, Evaluation, Pipeline, Batch or DKT selects one benchmark
 	$(GO) test -run '^$$' -bench 'Scale$(MODEL)' -benchtime 1x -timeout 3h ./bench/scale $(FLAGS)
 
 page-speed: build # measure first paint, paging and search in Debian's Chromium with JOBS=100000 jobs

@@ -140,15 +140,10 @@ type Derived struct {
 
 // Reset sizes d for the given number of rows and sets all entries to zero.
 func (d *Derived) Reset(s Shape, rows int) {
-	d.Resize(s, rows)
-	clear(d.Data)
-}
-
-// Resize is like Reset, but leaves the entries undefined.
-func (d *Derived) Resize(s Shape, rows int) {
 	d.Shape = s
 	d.Rows = rows
 	d.Data = slices.Grow(d.Data[:0], d.Len())[:d.Len()]
+	clear(d.Data)
 }
 
 // Len returns the length that Data must have.

@@ -1,6 +1,7 @@
 package scale
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,6 +59,7 @@ func writeEvents(dir string, students, skills int) (string, error) {
 // Run is one job on a new cluster of real processes.
 type Run struct {
 	Release
+	Job       string // format of the job file; the default is rektJob
 	Events    string // path of the log; the cluster's files are created beside it
 	Workers   int
 	Cores     int       // cores per worker
@@ -126,7 +128,7 @@ func (t *training) start(ctx context.Context) (err error) {
 		}
 	}
 	file := filepath.Join(t.Dir, "job.yaml")
-	format := rektJob
+	format := cmp.Or(t.run.Job, rektJob)
 	if t.run.Pipeline {
 		format = rektPipeline
 	}

@@ -73,8 +73,8 @@ func withdrawsRevision(marker *arrivedEvent, revision []arrivedEvent) bool {
 	return isLater && (!isNew || slices.ContainsFunc(revision, isVisible))
 }
 
-// isUnorderedExclusion reports whether a file that was just read excludes all rows of a visible answer, and may be the answer's latest file,
-// although it is not known to be. records has all of the answer's records.
+// isUnorderedExclusion reports whether a file that was just read excludes all rows of a visible answer, and may be the answer's latest
+// file, although it is not known to be. records has all of the answer's records.
 func isUnorderedExclusion(marker *arrivedEvent, records []arrivedEvent) bool {
 	if marker.isStored() || marker.File == decision.NoFile || !slices.ContainsFunc(records, isVisible) {
 		return false

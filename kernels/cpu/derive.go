@@ -63,7 +63,9 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 		to.Reset(e.d.Shape, len(g.Rows))
 		return nil
 	}
-	to.Resize(e.d.Shape, len(g.Rows)) // storeInputs overwrites dWx, which is the largest part
+	to.Shape = e.d.Shape
+	to.Rows = len(g.Rows)
+	to.Data = vector.Resize(to.Data, to.Len()) // storeInputs overwrites dWx, which is the largest part
 	clear(to.E())
 	clear(to.B())
 	v.first = v.runs[0].First

@@ -21,7 +21,7 @@ func isOverwritten(e dataplane.Event) bool { return e.File == overwrittenStamp }
 // period is a range of event times, including both ends.
 type period struct{ from, to int64 }
 
-var emptyPeriod = period{from: math.MaxInt64, to: math.MinInt64}
+func emptyPeriod() period { return period{from: math.MaxInt64, to: math.MinInt64} }
 
 func (p *period) extend(time int64) {
 	p.from = min(p.from, time)
@@ -60,7 +60,7 @@ func newOverwrite(ctx context.Context, r *reading, files source.FileSource) (*ov
 		return nil, err
 	}
 	return &overwrite{
-		isChanged: isChanged, covered: emptyPeriod, source: emptyPeriod, stored: emptyPeriod, rowsADay: map[int64]int64{},
+		isChanged: isChanged, covered: emptyPeriod(), source: emptyPeriod(), stored: emptyPeriod(), rowsADay: map[int64]int64{},
 		missing: r.c.newScratchEvents(), unknown: r.c.newScratchEvents(),
 	}, nil
 }

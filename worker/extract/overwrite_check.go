@@ -15,8 +15,8 @@ import (
 // An answer that an overwritten file lacks has expired, and stays. But if its time or ID was corrected, the file has it in another form,
 // and it would count twice. Deleted rows and late answers are common too, so a run stops only if the two look related.
 
-const doubledAnswersText = "overwritten files lack %d stored answers from the period that they still cover, and have %d unknown answers in " +
-	"that period. If times or IDs were corrected, these answers would count twice, so nothing was stored. " +
+const doubledAnswersText = "overwritten files lack %d stored answers from the period that they still cover, and have %d unknown " +
+	"answers in that period. If times or IDs were corrected, these answers would count twice, so nothing was stored. " +
 	"If accounts or questions were merged, set data.columns.id_unique to true, and map data.columns.id and updated. %s. %s"
 
 // checkOverwrite returns an error if overwritten files may have stored answers in another form, unless the run accepts that. It
@@ -53,7 +53,8 @@ func checkOverwrite(ctx context.Context, c *config, o outcome) (accepted map[int
 	if err != nil || !mayDouble {
 		return base.AcceptedMissing, err
 	}
-	return nil, &dataplane.InputError{File: c.name(), Text: fmt.Sprintf(doubledAnswersText, newlyMissing, unknown, acceptGapAdvice, freshAdvice)}
+	text := fmt.Sprintf(doubledAnswersText, newlyMissing, unknown, acceptGapAdvice, freshAdvice)
+	return nil, &dataplane.InputError{File: c.name(), Text: text}
 }
 
 // overwriteCheck compares the missing and the unknown answers of an overwrite.

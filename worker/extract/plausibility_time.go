@@ -18,7 +18,7 @@ func (p plausibility) warnOfConstantTime(ctx context.Context, d writtenDataset) 
 	if p.fixedColumns || collisions == 0 || d.manifest.Students < 2 { // one student may have handed in one quiz
 		return "", nil
 	}
-	times := emptyPeriod
+	times := emptyPeriod()
 	err := d.students(ctx, func(history []dataplane.Event) error {
 		for k := range history {
 			times.extend(history[k].Time)
