@@ -38,7 +38,7 @@ func TestPresets_HaveSampleDataAndDocumentation(t *testing.T) {
 		if !strings.Contains(string(page), "\n| `"+name+"` | ") {
 			t.Errorf("cli/docs/datasets.md has no line for %s", name)
 		}
-		if _, err := os.Stat(filepath.Join("../../cli/testdata/presets", name, "expected.json")); err != nil {
+		if _, err := os.Stat(filepath.Join("../../cli/systemtest/testdata/presets", name, "expected.json")); err != nil {
 			t.Errorf("%s has no sample: %v", name, err)
 		}
 	}

@@ -1,0 +1,30 @@
+package systemtest
+
+import (
+	"testing"
+
+	"cohort/coordinator/wire"
+)
+
+func TestNodeDrain_SaysWhetherARestartEndsTheDrain(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		flag, route, keptDrain string
+		wantCode               int
+		want                   string
+	}{
+		"plain":            {flag: "--keep=false", route: "drain", want: "a restart of w ends the drain"},
+		"kept":             {flag: "--keep", route: "keep-drained", want: "stays drained"},
+		"plain after kept": {flag: "--keep=false", route: "drain", keptDrain: "drained by ann", want: "stays drained"},
+		"previous release": {flag: "--keep", route: "drain", wantCode: 5, want: "does not support --keep"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			_, url := newFake(t, map[string][]any{
+				"POST /v1/nodes/w/" + c.route: {wire.SubmitReply{}},
+				"GET /v1/nodes/w":             {wire.Node{ID: "w", KeptDrain: c.keptDrain}},
+			})
+			cohort(t, "", nil, "node", "drain", "w", c.flag, "--addr", url).expect(t, c.wantCode, c.want)
+		})
+	}
+}
