@@ -9,6 +9,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
+
+	"cohort/cli/exitcode"
 )
 
 // completionScripts holds the shell scripts that call this program to get completions.
@@ -17,13 +19,13 @@ import (
 var completionScripts embed.FS
 
 func (p *program) completionCommand() *cli.Command {
-	c := p.command("completion", "[SHELL]", "print a shell completion script for bash, zsh or fish", nil, func(c *cli.Context) error {
+	c := p.Command("completion", "[SHELL]", "print a shell completion script for bash, zsh or fish", nil, func(c *cli.Context) error {
 		shell := cmp.Or(c.Args().First(), "bash")
 		script, err := completionScripts.ReadFile("completion." + shell)
 		if err != nil {
-			return usagef("completion for %q is unknown; known: bash, zsh, fish", shell)
+			return exitcode.Usagef("completion for %q is unknown; known: bash, zsh, fish", shell)
 		}
-		p.printf("%s", script)
+		p.Printf("%s", script)
 		return nil
 	})
 	c.Description = "SHELL is bash (the default), zsh or fish."
@@ -32,14 +34,14 @@ func (p *program) completionCommand() *cli.Command {
 
 // completing reports whether a shell is requesting completions. The shell passes the command line in COMP_LINE.
 func (p *program) completing(args []string) bool {
-	return len(args) > 1 && args[1] == "completion" && p.env["COMP_LINE"] != ""
+	return len(args) > 1 && args[1] == "completion" && p.Env["COMP_LINE"] != ""
 }
 
 // complete prints the completions for the part of the command line before the cursor.
 func (p *program) complete() {
-	line := p.env["COMP_LINE"]
+	line := p.Env["COMP_LINE"]
 	// COMP_POINT counts characters, not bytes.
-	if at, err := strconv.Atoi(p.env["COMP_POINT"]); err == nil && at >= 0 && at < utf8.RuneCountInString(line) {
+	if at, err := strconv.Atoi(p.Env["COMP_POINT"]); err == nil && at >= 0 && at < utf8.RuneCountInString(line) {
 		line = string([]rune(line)[:at])
 	}
 	words := strings.Fields(line)
@@ -50,7 +52,7 @@ func (p *program) complete() {
 	}
 	for _, word := range p.completionCandidates(words[min(1, len(words)):], begun) {
 		if strings.HasPrefix(word, begun) {
-			p.printf("%s\n", word)
+			p.Printf("%s\n", word)
 		}
 	}
 }

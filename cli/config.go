@@ -5,16 +5,16 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/command/bench"
+	"cohort/cli/command/student"
+	"cohort/cli/session"
 	"cohort/coordinator/jobfile"
 )
-
-const defaultAddr = "http://127.0.0.1:7070"
 
 // configFile is the schema of ./cohort.yaml and of the user's config.yaml. Each key supplies a default for the flag of
 // the same name.
@@ -39,21 +39,21 @@ func (s configFile) values() map[string]string {
 // fillUnsetFlags fills in the flags that the command line omits. In order of precedence, it uses the COHORT_* environment
 // variables, the project's file, the user's file and the most recent login.
 func (p *program) fillUnsetFlags(c *call) error {
-	sources := []settingsLayer{{values: p.variables(c), sourceOf: func(flag string) string { return variableOf(flag) }}}
-	for _, path := range p.files() {
+	sources := []settingsLayer{{values: p.variables(c), sourceOf: func(flag string) string { return session.VariableOf(flag) }}}
+	for _, path := range p.Files() {
 		s, err := readSettings(path)
 		if err != nil {
 			return err
 		}
 		sources = append(sources, settingsLayer{values: s.values(), sourceOf: func(string) string { return path }})
 	}
-	l, err := p.readLogins()
+	l, err := p.ReadLogins()
 	if err != nil {
 		return err
 	}
 	if len(l.Clusters) > 0 {
 		sources = append(sources, settingsLayer{
-			values: map[string]string{"addr": l.Clusters[0].Addr}, sourceOf: func(string) string { return p.loginsPath() },
+			values: map[string]string{"addr": l.Clusters[0].Addr}, sourceOf: func(string) string { return p.LoginsPath() },
 		})
 	}
 	for _, f := range c.leaf().Flags {
@@ -80,15 +80,11 @@ type settingsLayer struct {
 	sourceOf func(string) string // returns the variable or file that a flag's value came from
 }
 
-func variableOf(flag string) string {
-	return "COHORT_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
-}
-
 func (p *program) variables(c *call) map[string]string {
 	m := map[string]string{}
 	for _, f := range c.leaf().Flags {
 		name := f.Names()[0]
-		m[name] = p.env[variableOf(name)]
+		m[name] = p.Env[session.VariableOf(name)]
 	}
 	for _, f := range c.commandLineOnlyFlags() {
 		delete(m, f.Names()[0])
@@ -102,9 +98,9 @@ func (c *call) commandLineOnlyFlags() []cli.Flag {
 	command := c.name()
 	switch {
 	case command == "cohort student forget", command == "cohort student certificate":
-		return studentListFlags()
+		return student.ListFlags()
 	case strings.HasPrefix(command, "cohort bench ") && flagOf(c.leaf(), "preset") != nil:
-		return logMappingFlags()
+		return bench.LogMappingFlags()
 	case command == "cohort node drain":
 		return []cli.Flag{flagOf(c.leaf(), "keep")}
 	}
@@ -113,18 +109,6 @@ func (c *call) commandLineOnlyFlags() []cli.Flag {
 
 func (c *call) hasAny(names []string) bool {
 	return slices.ContainsFunc(c.flags, func(g givenFlag) bool { return slices.Contains(names, g.name) })
-}
-
-// files returns the paths of the settings files in order of precedence.
-func (p *program) files() []string {
-	files := []string{"cohort.yaml"}
-	if home := p.env["XDG_CONFIG_HOME"]; home != "" {
-		return append(files, filepath.Join(home, "cohort", "config.yaml"))
-	}
-	if home := p.env["HOME"]; home != "" {
-		return append(files, filepath.Join(home, ".config", "cohort", "config.yaml"))
-	}
-	return files
 }
 
 func readSettings(path string) (configFile, error) {
@@ -140,24 +124,4 @@ func readSettings(path string) (configFile, error) {
 		return s, nil
 	}
 	return s, jobfile.ParseStrict(path, text, &s)
-}
-
-// splitAddresses splits the comma-separated value of --addr. Addresses may omit the scheme, in which case client.New
-// chooses it based on the token.
-func splitAddresses(list string) ([]string, error) {
-	var addrs []string
-	for a := range strings.SplitSeq(list, ",") {
-		a = strings.TrimRight(strings.TrimSpace(a), "/")
-		if a == "" {
-			continue
-		}
-		if strings.Contains(a, "://") && !strings.HasPrefix(a, "http://") && !strings.HasPrefix(a, "https://") {
-			return nil, usagef("--addr %q: want HOST:PORT or http://HOST:PORT", a)
-		}
-		addrs = append(addrs, a)
-	}
-	if len(addrs) == 0 {
-		return nil, usagef("--addr is empty: want HOST:PORT or http://HOST:PORT")
-	}
-	return addrs, nil
 }

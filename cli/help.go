@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"cohort/cli/textfit"
 )
 
 const about = `cohort trains, evaluates and serves knowledge-tracing models.
@@ -38,33 +40,33 @@ run, 1 if a stage would run, and 255 on an error.
 // help prints the help text of the call's command. The user requested it, so it goes to stdout.
 func (p *program) help(c *call) error {
 	leaf := c.leaf()
-	width := terminalWidth(p.out.w)
+	width := textfit.TerminalWidth(p.Out.W)
 	sections := commandSections(c.subcommands())
 	switch {
 	case leaf == nil:
-		p.printf("%s\n", wrapText(about, width))
+		p.Printf("%s\n", textfit.WrapText(about, width))
 	case len(leaf.Subcommands) > 0:
-		p.printf("%s\n\n", wrapText(c.name()+": "+leaf.Usage, width))
+		p.Printf("%s\n\n", textfit.WrapText(c.name()+": "+leaf.Usage, width))
 	default:
-		p.printf("%s\n\nUsage: %s\n", wrapText(c.name()+": "+leaf.Usage, width), strings.TrimSpace(c.name()+" [flags] "+leaf.ArgsUsage))
+		p.Printf("%s\n\nUsage: %s\n", textfit.WrapText(c.name()+": "+leaf.Usage, width), strings.TrimSpace(c.name()+" [flags] "+leaf.ArgsUsage))
 		if leaf.Description != "" {
-			p.printf("\n%s\n", wrapText(strings.TrimSpace(leaf.Description), width))
+			p.Printf("\n%s\n", textfit.WrapText(strings.TrimSpace(leaf.Description), width))
 		}
 		sections = []helpSection{flagSection(leaf.Flags)}
 	}
 	for k, s := range sections {
 		if k > 0 {
-			p.printf("\n")
+			p.Printf("\n")
 		}
-		p.printf("%s\n", s.title)
-		if err := p.printAligned(wrapLastColumn(s.rows, width)); err != nil {
+		p.Printf("%s\n", s.title)
+		if err := p.PrintAligned(textfit.WrapLastColumn(s.rows, width)); err != nil {
 			return err
 		}
 	}
 	if leaf == nil {
-		p.printf("%s", wrapText(footnote, width))
+		p.Printf("%s", textfit.WrapText(footnote, width))
 	} else {
-		p.printf("\nExamples:\n  %s\n", strings.Join(examplesOf(c.name()), "\n  "))
+		p.Printf("\nExamples:\n  %s\n", strings.Join(examplesOf(c.name()), "\n  "))
 	}
 	return nil
 }
@@ -73,14 +75,6 @@ func (p *program) help(c *call) error {
 type helpSection struct {
 	title string
 	rows  [][]string
-}
-
-// inCategory returns the commands, which the help then lists under the given heading.
-func inCategory(heading string, commands ...*cli.Command) []*cli.Command {
-	for _, c := range commands {
-		c.Category = heading
-	}
-	return commands
 }
 
 // commandSections returns a section for each group of consecutive commands with the same category.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/command/docs"
+	"cohort/cli/exitcode"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/support/duration"
 )
@@ -126,7 +128,7 @@ func (c *call) step(word string) error {
 	if near := cmp.Or(findCommandByVerb(c.subcommands(), word), jobfile.Nearest(word, names)); near != "" {
 		hint = fmt.Sprintf("did you mean %q?", c.name()+" "+near)
 	}
-	return usagef("unknown command %q; %s", c.name()+" "+word, hint)
+	return exitcode.Usagef("unknown command %q; %s", c.name()+" "+word, hint)
 }
 
 // findCommandByVerb returns the name of the only command whose summary begins with verb, or "". For example, the summary of
@@ -157,7 +159,7 @@ func (c *call) flag(w string, rest []string) (used int, err error) {
 	}
 	if !set && c.wantsValue(name) && !c.isSwitchOfNextCommand(name, rest) {
 		if len(rest) == 0 {
-			return 0, usagef("flag --%s needs a value", name)
+			return 0, exitcode.Usagef("flag --%s needs a value", name)
 		}
 		value = rest[0]
 		set = true
@@ -228,7 +230,7 @@ func (c *call) check() error {
 		for _, b := range c.subcommands() {
 			names = append(names, b.Name)
 		}
-		return usagef("%s needs a command: %s", c.name(), strings.Join(names, ", "))
+		return exitcode.Usagef("%s needs a command: %s", c.name(), strings.Join(names, ", "))
 	}
 	if c.help {
 		return nil
@@ -255,14 +257,14 @@ func (c *call) checkFlag(g *givenFlag) error {
 		if near := jobfile.Nearest(g.name, names); near != "" {
 			hint = fmt.Sprintf("did you mean --%s?", near)
 		}
-		return usagef("unknown flag --%s of %q; %s", g.name, c.name(), hint)
+		return exitcode.Usagef("unknown flag --%s of %q; %s", g.name, c.name(), hint)
 	}
 	if want := wantedValue(f, g); want != "" {
 		from := ""
 		if g.origin != "" {
 			from = " (from " + g.origin + ")"
 		}
-		return usagef("--%s %q%s: want %s", g.name, g.value, from, want)
+		return exitcode.Usagef("--%s %q%s: want %s", g.name, g.value, from, want)
 	}
 	if _, ok := f.(*cli.DurationFlag); ok {
 		d, _ := duration.Parse(g.value) // wantedValue has checked it
@@ -309,12 +311,12 @@ func (c *call) checkArgs() error {
 	want := strings.Fields(c.leaf().ArgsUsage)
 	for k, w := range want {
 		if k >= len(c.args) && !strings.HasPrefix(w, "[") {
-			return usagef("%s needs %s; see \"%s --help\"", c.name(), w, c.name())
+			return exitcode.Usagef("%s needs %s; see \"%s --help\"", c.name(), w, c.name())
 		}
 	}
-	search := c.name() == "cohort docs" && len(c.args) > 0 && c.args[0] == searchTopic
+	search := c.name() == "cohort docs" && len(c.args) > 0 && c.args[0] == docs.SearchTopic
 	if len(c.args) > len(want) && !strings.HasSuffix(c.leaf().ArgsUsage, "...") && !search {
-		return usagef("%s: unexpected argument %q; usage: %s %s", c.name(), c.args[len(want)], c.name(), c.leaf().ArgsUsage)
+		return exitcode.Usagef("%s: unexpected argument %q; usage: %s %s", c.name(), c.args[len(want)], c.name(), c.leaf().ArgsUsage)
 	}
 	return nil
 }

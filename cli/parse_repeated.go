@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"cohort/cli/exitcode"
 )
 
 // mergeRepeatedFlags leaves one value for each flag that is not repeatable. The flags must have passed checkFlag.
@@ -24,7 +26,7 @@ func (c *call) mergeRepeatedFlags() error {
 		case takesList(flag):
 			first.value = joinLists(first.value, given.value)
 		case slices.Contains([]string{"file", "forgotten", "role"}, name): // a dropped value would leave data or grant access
-			return usagef("--%s takes one value, but got both %q and %q: pass it only once", name, first.value, given.value)
+			return exitcode.Usagef("--%s takes one value, but got both %q and %q: pass it only once", name, first.value, given.value)
 		default:
 			*first = given
 			if !slices.Contains(c.overridden, name) {

@@ -6,7 +6,26 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/urfave/cli/v2"
+
+	"cohort/cli/exitcode"
+	"cohort/cli/session"
 )
+
+func TestCheckFlag_ConvertsDaysForEveryDurationFlag(t *testing.T) {
+	t.Parallel()
+	visitCommands((&program{}).commands(), func(command *cli.Command) {
+		for _, f := range command.Flags {
+			if _, ok := f.(*cli.DurationFlag); !ok {
+				continue
+			}
+			c := call{path: []*cli.Command{command}}
+			given := givenFlag{name: f.Names()[0], value: "2d", set: true}
+			if err := c.checkFlag(&given); err != nil || given.value != "48h0m0s" {
+				t.Errorf("%s --%s 2d: got %q and error %v, want 48h0m0s", command.Name, given.name, given.value, err)
+			}
+		}
+	})
+}
 
 func line(t *testing.T, words string) string {
 	t.Helper()
@@ -95,7 +114,7 @@ func TestParse_TellsKeepOfDrainFromKeepWithValue(t *testing.T) {
 
 func TestFillUnsetFlags_IgnoresKeepVariableForDrain(t *testing.T) {
 	t.Parallel()
-	p := &program{env: map[string]string{"COHORT_KEEP": "30d"}}
+	p := &program{&session.Session{Env: map[string]string{"COHORT_KEEP": "30d"}}}
 	c, err := parseArguments(p.commands(), []string{"node", "drain", "w1"})
 	if err != nil {
 		t.Fatal(err)
@@ -130,7 +149,7 @@ func TestParse_ReportsUsageErrors(t *testing.T) {
 			t.Errorf("%s: no error", c.words)
 			continue
 		}
-		if diff := cmp.Diff(c.want, err.Error()); diff != "" || exitCode(err, nil) != exitUsage {
+		if diff := cmp.Diff(c.want, err.Error()); diff != "" || exitCode(err, nil) != exitcode.Usage {
 			t.Errorf("%s: code %d, %s", c.words, exitCode(err, nil), diff)
 		}
 	}

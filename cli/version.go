@@ -12,14 +12,14 @@ import (
 )
 
 func (p *program) versionCommand() *cli.Command {
-	return p.command("version", "", "print the version", nil, func(*cli.Context) error {
+	return p.Command("version", "", "print the version", nil, func(*cli.Context) error {
 		version, revision := buildVersion()
-		if p.format == "json" {
-			return p.printJSON(map[string]any{
+		if p.Format == "json" {
+			return p.PrintJSON(map[string]any{
 				"version": version, "revision": revision, "go": runtime.Version(), "feature_level": wire.FeatureLevel,
 			})
 		}
-		p.printf("cohort %s (%s, %s/%s)\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+		p.Printf("cohort %s (%s, %s/%s)\n", version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 		return nil
 	})
 }
@@ -32,7 +32,7 @@ var releaseNumber string
 // The Makefile sets these variables at link time, from cli/package/version and the checkout's commit.
 var linkedVersion, linkedRevision string //nolint:gochecknoglobals // for the linker
 
-// buildVersion returns the version and revision that were set at link time. A plain "go build" cannot tell whether it
+// Version returns the version and revision that were set at link time. A plain "go build" cannot tell whether it
 // builds a release, so its version always has a suffix.
 func buildVersion() (version, revision string) {
 	if linkedVersion != "" {

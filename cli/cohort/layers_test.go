@@ -196,6 +196,25 @@ func TestLayers_ServicesDoNotImportEachOther(t *testing.T) {
 	}
 }
 
+func TestLayers_OnlyTheCommandTreeImportsCommandGroups(t *testing.T) {
+	t.Parallel()
+	seen := 0
+	for _, p := range listPackages(t) {
+		for _, i := range p.Imports {
+			if !within(i, "cohort/cli/command") {
+				continue
+			}
+			seen++
+			if p.ImportPath != "cli" {
+				t.Errorf("%s imports the command group %s: move the shared part to a package directly under cli", p.ImportPath, i)
+			}
+		}
+	}
+	if seen == 0 {
+		t.Error("no package imports a command group: update this test")
+	}
+}
+
 func TestLayers_IndependentPackagesDoNotImportEachOther(t *testing.T) {
 	t.Parallel()
 	imports := map[string][]string{}

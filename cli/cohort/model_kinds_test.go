@@ -12,7 +12,8 @@ import (
 // knowKinds lists the path prefixes of the files that may refer to a specific kind of model.
 var knowKinds = []string{
 	"kernels/", "worker/model/", "coordinator/jobfile/model_", "dkt/onnx/", // the implementations of the kinds
-	"bench/", "cli/bench", "cli/demo", "worker/device/check.go", "worker/device/check_cpu.go", // code that measures, demonstrates or tests a specific kind
+	// Code that measures, demonstrates or tests a specific kind.
+	"bench/", "cli/command/bench/", "cli/command/demo/", "worker/device/check.go", "worker/device/check_cpu.go",
 }
 
 func TestModelKinds_AreNeverComparedByName(t *testing.T) {

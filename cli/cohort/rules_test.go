@@ -54,7 +54,10 @@ func goFiles(t *testing.T, tests bool, visit func(path string, set *token.FileSe
 // each address is validated once, and simulations can inject their own listeners.
 func TestLint_OnlyListedPackagesCreateListeners(t *testing.T) {
 	t.Parallel()
-	wiring := []string{"coordinator", "worker", "cli", "cli/node", "cli/signin", "bench/chaos", "worker/train/traintest", "dataplane/source/servers", "dataplane/support/porttest"}
+	wiring := []string{
+		"coordinator", "worker", "cli/node", "cli/signin", "bench/chaos",
+		"worker/train/traintest", "dataplane/source/servers", "dataplane/support/porttest",
+	}
 	seen := 0
 	sources(t, func(path string, set *token.FileSet, f *ast.File) {
 		ast.Inspect(f, func(n ast.Node) bool {

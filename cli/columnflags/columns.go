@@ -1,0 +1,126 @@
+// Package columnflags detects the columns of an event log, and applies the flags that override them.
+package columnflags
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/cli/exitcode"
+	"cohort/cli/session"
+	"cohort/cli/upload"
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table"
+	"cohort/dataplane/table/decode"
+	"cohort/dataplane/table/detect"
+)
+
+// ColumnFlags returns the flags that select the columns of an event log.
+func ColumnFlags() []cli.Flag {
+	d := settings.DefaultColumns()
+	return []cli.Flag{
+		&cli.StringFlag{Name: "preset", Usage: "use the column mapping of the public dataset `NAME`; see \"cohort docs datasets\""},
+		&cli.StringFlag{Name: "student", Value: d.Student, Usage: "`COLUMN` with the student ID; columns with common names are detected automatically"},
+		&cli.StringFlag{Name: "item", Value: d.Item, Usage: "`COLUMN` with the item (question) ID"},
+		&cli.StringFlag{Name: "skill", Value: d.Skill, Usage: "`COLUMN` with the skill"},
+		&cli.StringFlag{Name: "correct", Value: d.Correct.Column, Usage: "`COLUMN` that indicates whether the answer is correct"},
+		&cli.StringFlag{Name: "time", Value: d.Time, Usage: "`COLUMN` with the answer's timestamp or sequence number"},
+	}
+}
+
+// DataOf returns the job file's data section for an event log. The columns come from --preset, or are detected from the
+// log's header. Column flags override both.
+func DataOf(p *session.Session, c *cli.Context, path string) (jobfile.DataSpec, error) {
+	s := jobfile.DefaultSpec().Data
+	if name := c.String("preset"); name != "" {
+		known, ok := jobfile.Preset(name)
+		if !ok {
+			return s, exitcode.Usagef("--preset %q is unknown; known: %s", name, strings.Join(jobfile.Presets(), ", "))
+		}
+		s = known
+	}
+	s.Events = filepath.Clean(path)
+	s.FitPresetLookup()
+	given := SetColumns(c, &s.Columns)
+	if c.String("preset") != "" || given == len(columnFields(&s.Columns)) || jobfile.Stored(path) {
+		return s, nil
+	}
+	log, err := upload.LocalLog(c.Context, path)
+	if err != nil {
+		return s, err
+	}
+	found, err := decode.Inspect(c.Context, log, givenColumns(c))
+	if err != nil {
+		return s, err
+	}
+	header := found.Header
+	s.Columns = detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { SetColumns(c, columns) })
+	refineActivityColumns(c, path, header, &s.Columns)
+	isMatrix := c.IsSet("student") && s.Columns.Correct.Column == "" && detect.WideHint(header) != ""
+	if wide, ok := detect.GuessWide(header); ok || isMatrix || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
+		s.Layout = jobfile.Wide
+		s.Columns = wide
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !c.IsSet("student") {
+		// Guess the student column from its values, but only for a single file. In a directory, the guess could pick a
+		// column that just numbers the rows of each file, so the import prints a warning instead.
+		s.Columns.Student = table.GuessStudent(c.Context, decode.LocalFile(path), header, s.Columns)
+	}
+	SetColumns(c, &s.Columns)
+	if s.Layout == "" && checkDetected(s, found) != nil {
+		guessSequences(c, log, header, &s)
+	}
+	detectScores(p, c, log, header, &s)
+	return s, checkDetected(s, found)
+}
+
+// checkDetected returns an error that lists every required column that was neither detected nor given by a flag.
+func checkDetected(s jobfile.DataSpec, found decode.Table) error {
+	var fields, flags []string
+	for _, f := range columnFields(&s.Columns) {
+		if *f.column == "" && f.flag != "item" {
+			fields = append(fields, "the "+f.flag+" column")
+			flags = append(flags, "--"+f.flag+" COLUMN")
+		}
+	}
+	if len(fields) == 0 {
+		return nil
+	}
+	hint := "If each row holds all of a student's answers, pass --set data.layout=wide (a column per question) or data.layout=sequences (lists in the cells)."
+	if s.Layout == jobfile.Sequences {
+		hint = "The cells hold lists of answers, so the file is read with data.layout: sequences."
+	}
+	if s.Layout == jobfile.Wide || (s.Columns.Student == "" && detect.WideHint(found.Header) != "") {
+		fields = []string{"the student column"}
+		flags = []string{"--student COLUMN"}
+		hint = "If each row is a student without an ID, pass --student '$row'."
+	}
+	return fmt.Errorf("%s: cannot detect %s from the column names: pass %s. %s %s",
+		filepath.Base(s.Events), strings.Join(fields, " or "), strings.Join(flags, " "), hint, found.DescribeColumns())
+}
+
+// columnField links a column flag to the field that it sets.
+type columnField struct {
+	flag   string
+	column *string
+}
+
+func columnFields(c *jobfile.Columns) []columnField {
+	return []columnField{{"student", &c.Student}, {"item", &c.Item}, {"skill", &c.Skill}, {"correct", &c.Correct.Column}, {"time", &c.Time}}
+}
+
+// SetColumns sets the columns that are given by flags, and returns how many it has set.
+func SetColumns(c *cli.Context, columns *jobfile.Columns) (n int) {
+	for _, f := range columnFields(columns) {
+		if c.IsSet(f.flag) {
+			*f.column = c.String(f.flag)
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,46 @@
+// Package data implements "cohort data", which imports, inspects and exports datasets.
+package data
+
+import (
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/cli/humanize"
+	"cohort/cli/progress"
+	"cohort/cli/session"
+	"cohort/coordinator/wire"
+)
+
+type program struct{ *session.Session }
+
+// Command returns the command "cohort data".
+func Command(s *session.Session) *cli.Command { return (&program{s}).dataCommand() }
+
+func (p *program) dataCommand() *cli.Command {
+	return &cli.Command{
+		Name: "data", Usage: "import, inspect, export and simulate datasets", HideHelp: true,
+		Subcommands: []*cli.Command{p.dataImportCommand(), p.dataListCommand(), p.dataShowCommand(), p.dataExportCommand(), p.dataDeleteCommand(), p.dataSimulateCommand()},
+	}
+}
+
+func (p *program) dataListCommand() *cli.Command {
+	return p.Command("list", "", "list datasets", session.ClientFlags(), func(c *cli.Context) error {
+		api, err := p.Client(c)
+		if err != nil {
+			return err
+		}
+		sets, err := api.Datasets(c.Context)
+		if err != nil {
+			return err
+		}
+		now := time.Now()
+		idOf := func(d wire.Dataset) string { return d.ID }
+		return session.PrintList(p.Session, sets, idOf, "ID | NAME | EVENTS | STUDENTS | SKILLS | MADE", func(d wire.Dataset) []string {
+			return []string{
+				d.ID, d.Name, progress.GroupDigits(d.Events), progress.GroupDigits(d.Students),
+				progress.GroupDigits(d.Skills), humanize.TimeAgo(d.Created, now),
+			}
+		})
+	})
+}

@@ -1,0 +1,54 @@
+package demo
+
+import (
+	"bytes"
+	"flag"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/cli/session"
+	"cohort/cli/terminaltest"
+)
+
+func TestDemo_KeepsServingByDefaultOnlyOnATerminal(t *testing.T) {
+	t.Parallel()
+	terminal := terminaltest.OpenTerminal(t, 80, "")
+	for _, c := range []struct {
+		name       string
+		onTerminal bool
+		flag       string
+		env        map[string]string
+		quiet      bool
+		format     string
+		want       bool
+	}{
+		{name: "terminal", onTerminal: true, want: true},
+		{name: "no_terminal"},
+		{name: "no_terminal_stay", flag: "stay", want: true},
+		{name: "once", onTerminal: true, flag: "once"},
+		{name: "ci", onTerminal: true, env: map[string]string{"CI": "true"}},
+		{name: "dumb", onTerminal: true, env: map[string]string{"TERM": "dumb"}},
+		{name: "quiet", onTerminal: true, quiet: true},
+		{name: "json", onTerminal: true, format: "json"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			p := &program{&session.Session{
+				In: &bytes.Buffer{}, Out: &session.Sink{W: &bytes.Buffer{}},
+				Err: &session.Sink{W: &bytes.Buffer{}}, Env: c.env, Quiet: c.quiet, Format: c.format,
+			}}
+			if c.onTerminal {
+				p.In = terminal
+				p.Out = &session.Sink{W: terminal}
+				p.Err = &session.Sink{W: terminal}
+			}
+			set := flag.NewFlagSet("demo", flag.ContinueOnError)
+			set.Bool("stay", c.flag == "stay", "")
+			set.Bool("once", c.flag == "once", "")
+			if got := p.keepsRunning(cli.NewContext(nil, set, nil)); got != c.want {
+				t.Errorf("stays: %t", got)
+			}
+		})
+	}
+}

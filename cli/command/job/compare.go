@@ -1,0 +1,208 @@
+package job
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/cli/humanize"
+	"cohort/cli/progress"
+	"cohort/cli/session"
+	"cohort/cli/textfit"
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+)
+
+func (p *program) jobCompareCommand() *cli.Command {
+	c := p.CommandWithFormats("compare", "JOB...", "compare the settings and metrics of jobs",
+		session.ClientFlags(), p.jobCompare, "table", "json", "csv")
+	c.Description = jobHelp + `
+
+Only settings that differ are shown. Jobs are sorted by validation AUC, best first. Unfinished
+jobs follow, and then jobs that skipped their training, which have no metrics. Validation metrics
+are from the best epoch, whose weights become the model. Test metrics are measured on held-out
+answers. JSON output includes every epoch.
+
+The table starts with the results. It then shows the settings that any job changed or searched,
+with the value that each job used. It omits derived settings and settings that had no effect.
+"auto" is a value that the job chooses while it runs, and "n/a" is a setting that does not apply
+to the job. CSV output has all differing values of the stored job files. JSON output has both:
+effective_settings and settings.
+
+test_auc_diff is the difference in test AUC from the first job. diff_low and diff_high are the
+limits of its 95 % confidence interval. If the interval contains 0, the difference may be due to
+chance.`
+	return c
+}
+
+func (p *program) jobCompare(c *cli.Context) error {
+	api, err := p.Client(c)
+	if err != nil {
+		return err
+	}
+	found, err := api.Compare(c.Context, c.Args().Slice(), p.Format == "json")
+	if err != nil {
+		return err
+	}
+	found.Rank()
+	compared := comparison{Comparison: found}
+	if compared.Differences, err = readDifferences(c.Context, api, found.Runs); err != nil {
+		return err
+	}
+	switch p.Format {
+	case "json":
+		return p.PrintJSON(compared)
+	case "csv":
+		return p.printCSV(compared.table(exactSetting, humanize.FormatNumber, ""))
+	}
+	return p.printComparison(compared)
+}
+
+// comparison is the output of "job compare". Its runs are sorted best first.
+type comparison struct {
+	wire.Comparison
+	Differences []wire.TestDifference `json:"differences,omitempty"` // how each run after the first differs from the first run
+}
+
+// readDifferences fetches how each run's test result differs from that of the first run. It returns nil if the
+// coordinators run the previous release, which lacks the route.
+func readDifferences(ctx context.Context, api *client.Client, runs []wire.ComparedRun) ([]wire.TestDifference, error) {
+	if len(runs) < 2 || runs[0].Test == nil {
+		return nil, nil
+	}
+	var ids []string
+	for _, r := range runs {
+		ids = append(ids, r.ID)
+	}
+	all, err := api.TestDifferences(ctx, ids)
+	if session.IsNotFound(err) {
+		return nil, nil
+	}
+	return all, err
+}
+
+// printComparison prints the table, followed by the notes and messages that are too long for a cell.
+func (p *program) printComparison(c comparison) error {
+	setting := func(v any) string { return humanize.ValueOrDash(exactSetting(v)) }
+	if c.Effective != nil { // coordinators of an earlier release send none
+		c.Settings = slices.DeleteFunc(slices.Clone(c.Effective), func(s wire.ComparedSetting) bool { return s.Incidental })
+		setting = roundedSetting
+	}
+	rows := c.table(setting, humanize.FourDigits, "-")
+	for k, row := range rows { // replace the nickname, star and note columns with one column after the ID
+		nickname := "nickname"
+		last := len(row) - markColumns
+		if k > 0 {
+			nickname = starredNickname(c.Runs[k-1].Nickname, c.Runs[k-1].Marks)
+		}
+		settings := row[jobColumns:][:len(c.Settings)]
+		results := row[jobColumns+len(settings) : last]
+		rows[k] = slices.Insert(slices.Concat(row[:jobColumns], results, settings), 1, nickname)
+	}
+	hasFewJobs := len(rows[0]) > len(rows)
+	if turned := transposeRows(rows); hasFewJobs && textfit.FitsSideBySide(turned, textfit.TerminalWidth(p.Out.W)) {
+		rows = turned
+	}
+	if err := p.PrintRows(rows); err != nil {
+		return err
+	}
+	for k, r := range c.Runs {
+		if r.ResultNote != "" {
+			p.Printf("%s: %s\n", r.ID, progress.OneLine(r.ResultNote))
+		}
+		if r.Marks.Note != "" {
+			p.Printf("%s: %s\n", r.ID, progress.OneLine(r.Marks.Note))
+		}
+		if d := c.differenceOf(k); d.Reason != "" && r.Test != nil {
+			p.Inform("%s has no confidence interval: %s", r.ID, d.Reason)
+		}
+	}
+	return nil
+}
+
+// differenceOf returns the difference between run k and the first run, or the zero value if there is none.
+func (c comparison) differenceOf(k int) wire.TestDifference {
+	if k == 0 || k > len(c.Differences) {
+		return wire.TestDifference{}
+	}
+	return c.Differences[k-1]
+}
+
+// jobColumns is the number of leading table columns, which hold a job's ID and status.
+const jobColumns = 2
+
+// markColumns is the number of trailing table columns that hold a job's nickname, star and note, and the note on its result.
+const markColumns = 4
+
+// table returns a header and one row per job. A row has the settings that differ between the jobs, the metrics, and
+// then the nickname, star and notes. The arguments are the functions that format a setting and a metric, and the
+// placeholder for a missing metric.
+func (c comparison) table(setting func(any) string, number func(float64) string, none string) [][]string {
+	header := []string{"job", "status"}
+	for _, s := range c.Settings {
+		header = append(header, s.Key)
+	}
+	rows := [][]string{append(header, "epochs", "best_epoch", "loss", "valid_loss", "valid_auc", "valid_accuracy",
+		"test_auc", "test_accuracy", "test_log_loss", "test_auc_diff", "diff_low", "diff_high", "nickname", "starred", "note", "result_note")}
+	for k, r := range c.Runs {
+		row := []string{r.ID, string(r.Status)}
+		for _, s := range c.Settings {
+			row = append(row, setting(s.Values[k]))
+		}
+		valid := slices.Repeat([]string{none}, 6)
+		test := []string{none, none, none}
+		difference := []string{none, none, none}
+		if b := r.Best; b != nil && r.Last != nil {
+			valid = []string{fmt.Sprint(r.Last.Epoch), fmt.Sprint(b.Epoch), number(b.Loss), number(b.ValidLoss), number(b.ValidAUC), number(b.ValidAccuracy)}
+		}
+		if t := r.Test; t != nil {
+			test = []string{number(t.AUC), number(t.Accuracy), number(t.LogLoss)}
+		}
+		if d := c.differenceOf(k).Interval; d != nil {
+			difference = []string{number(d.Difference), number(d.Low), number(d.High)}
+		}
+		marks := []string{r.Nickname, fmt.Sprint(r.Marks.Starred), r.Marks.Note, r.ResultNote}
+		rows = append(rows, slices.Concat(row, valid, test, difference, marks))
+	}
+	return rows
+}
+
+// roundedSetting formats an effective setting for a table.
+func roundedSetting(v any) string {
+	switch v := v.(type) {
+	case nil:
+		return "n/a"
+	case float64:
+		return humanize.RoundNumber(v)
+	}
+	return exactSetting(v)
+}
+
+// exactSetting formats a setting on one line, in job file syntax. It returns "" for nil.
+func exactSetting(v any) string {
+	switch v := v.(type) {
+	case nil:
+		return ""
+	case string:
+		return progress.OneLine(v)
+	}
+	text, err := json.Marshal(v)
+	if err != nil {
+		return "" // unreachable, because the value was decoded from JSON
+	}
+	return string(text)
+}
+
+// transposeRows swaps rows and columns. All rows must have the same length.
+func transposeRows(rows [][]string) [][]string {
+	turned := make([][]string, len(rows[0]))
+	for k := range turned {
+		for _, row := range rows {
+			turned[k] = append(turned[k], row[k])
+		}
+	}
+	return turned
+}

@@ -1,0 +1,78 @@
+package job
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/cli/exitcode"
+	"cohort/cli/humanize"
+	"cohort/cli/progress"
+	"cohort/cli/session"
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
+)
+
+func (p *program) jobListCommand() *cli.Command {
+	flags := session.ClientFlags(
+		&cli.StringFlag{Name: "status", Usage: "list only jobs with this `STATUS`: pending, running, done, failed or stopped"},
+		&cli.StringFlag{Name: "name", Usage: "list only jobs with this `NAME`"},
+		&cli.StringFlag{Name: "since", Usage: "list only jobs submitted within the last `DURATION`, such as 24h"},
+		&cli.UintFlag{Name: "limit", Value: 200, Usage: "list at most `N` jobs"},
+		&cli.BoolFlag{Name: "all", Usage: "include the jobs of model replicas and benchmarks; --name, --quiet and JSON output always do"},
+	)
+	return p.Command("list", "", "list jobs, newest first", flags, func(c *cli.Context) error {
+		q := client.JobQuery{Name: c.String("name"), Status: wire.Status(c.String("status")), Limit: int(c.Uint("limit"))}
+		if all := wire.Statuses(); q.Status != "" && !slices.Contains(all, q.Status) {
+			return exitcode.Usagef("--status %q is unknown, want one of %v", q.Status, all)
+		}
+		if s := c.String("since"); s != "" {
+			var err error
+			if q.Since, err = duration.Parse(s); err != nil || q.Since <= 0 {
+				return exitcode.Usagef("--since %q is not a positive duration, such as 24h", s)
+			}
+		}
+		isTable := p.Format != "json" && !p.Quiet
+		q.OmitReplicas = isTable && q.Name == "" && !c.Bool("all")
+		q.OmitBenchmarks = q.OmitReplicas
+		api, err := p.Client(c)
+		if err != nil {
+			return err
+		}
+		jobs, err := api.ListJobs(c.Context, q)
+		if err != nil {
+			return err
+		}
+		now := time.Now()
+		return session.PrintList(p.Session, jobs, func(j wire.JobView) string { return j.ID },
+			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
+				return []string{
+					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), humanize.TimeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
+					describeRun(j.Reason, j.ResultNote),
+				}
+			})
+	})
+}
+
+// describeRun returns a table cell with the reason for a job's status, or else with the note on its result.
+func describeRun(reason, resultNote string) string {
+	return humanize.ValueOrDash(progress.OneLine(cmp.Or(reason, resultNote)))
+}
+
+func epochOf(j wire.JobView) string {
+	if j.Epochs == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%d/%d", j.Epoch, j.Epochs)
+}
+
+func aucOf(j wire.JobView) string {
+	if j.ValidAUC == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.4f", j.ValidAUC)
+}

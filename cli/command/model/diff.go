@@ -1,0 +1,128 @@
+package model
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/cli/fields"
+	"cohort/cli/humanize"
+	"cohort/cli/modelref"
+	"cohort/cli/progress"
+	"cohort/cli/report"
+	"cohort/cli/session"
+	"cohort/cli/textfit"
+)
+
+// modelDiff is the JSON output of "model diff".
+type modelDiff struct {
+	A      string              `json:"a"`
+	B      string              `json:"b"`
+	Fields []fields.Difference `json:"fields"`
+}
+
+func (p *program) modelDiffCommand() *cli.Command {
+	c := p.Command("diff", "A B", "compare the lineage and metrics of two model versions", session.ClientFlags(), func(c *cli.Context) error {
+		api, err := p.Client(c)
+		if err != nil {
+			return err
+		}
+		a, err := readShownModel(c.Context, api, c.Args().Get(0))
+		if err != nil {
+			return err
+		}
+		other := c.Args().Get(1)
+		if strings.HasPrefix(other, "@") {
+			other = a.Model + other
+		}
+		b, err := readShownModel(c.Context, api, other)
+		if err != nil {
+			return err
+		}
+		d := modelDiff{
+			A: modelref.RefOf(&a.ModelVersion), B: modelref.RefOf(&b.ModelVersion),
+			Fields: fields.Compare(versionFields(a), versionFields(b)),
+		}
+		if p.Format == "json" {
+			return p.PrintJSON(d)
+		}
+		return p.printModelDiff(d)
+	})
+	c.Description = "A and B are model versions and use the MODEL syntax described below. To compare two versions of the same model, you can shorten B to @VERSION.\n\n" + refHelp
+	return c
+}
+
+func (p *program) printModelDiff(d modelDiff) error {
+	if len(d.Fields) == 0 {
+		p.Printf("%s and %s do not differ\n", d.A, d.B)
+		return nil
+	}
+	return p.PrintTable(fmt.Sprintf("FIELD | %s | %s", strings.ToUpper(d.A), strings.ToUpper(d.B)), diffRows(d.Fields))
+}
+
+// diffRows returns the table's rows. It shortens long values, and only counts the items whose easiness differs.
+func diffRows(all []fields.Difference) (rows [][]string) {
+	const easiness = "curriculum.easiness"
+	const maxWidth = 72 // a hash fits
+	items := 0
+	for _, f := range all {
+		if strings.HasPrefix(f.Field, easiness+".") {
+			items++
+			continue
+		}
+		a := textfit.ShortenText(formatField(f.Field, f.A), maxWidth)
+		b := textfit.ShortenText(formatField(f.Field, f.B), maxWidth)
+		rows = append(rows, []string{f.Field, a, b})
+	}
+	if items > 0 {
+		rows = append(rows, []string{easiness, "differs for " + humanize.Plural(items, "item"), "see -o json"})
+	}
+	return rows
+}
+
+// longDecimal matches a number with more than four decimals that is a whole value, or an element of a JSON list or object.
+var longDecimal = regexp.MustCompile(`(^|[\[,:])(-?\d+\.\d{5,}(?:e-\d+)?)`)
+
+// formatField formats a value of versionFields for a table, with dates and rounded numbers.
+func formatField(name, value string) string {
+	if us, err := strconv.ParseInt(value, 10, 64); err == nil && strings.HasSuffix(name, "_us") {
+		return humanize.FormatMicroseconds(us)
+	}
+	rounded := longDecimal.ReplaceAllStringFunc(value, func(match string) string {
+		parts := longDecimal.FindStringSubmatch(match)
+		number, err := strconv.ParseFloat(parts[2], 64)
+		if err != nil {
+			return match
+		}
+		return parts[1] + humanize.RoundNumber(number)
+	})
+	return humanize.ValueOrDash(progress.OneLine(rounded))
+}
+
+// versionFields flattens a version's manifest and metrics into fields. Each skill is a separate field, so that a diff
+// shows only the skills that were added or removed.
+func versionFields(s report.ModelShowOutput) map[string]string {
+	if s.External != nil {
+		all := fields.Of(s.External)
+		all["stage"] = string(s.Stage)
+		return all
+	}
+	m := s.Lineage
+	m.Skills = nil
+	all := fields.Of(m)
+	all["stage"] = string(s.Stage)
+	all["skills"] = fmt.Sprint(len(s.Lineage.Skills))
+	for _, name := range s.Lineage.Skills {
+		all["skill "+name] = "there"
+	}
+	if s.Found != nil {
+		for name, value := range fields.Of(s.Found.Of) {
+			all["evaluation.of."+name] = value
+		}
+		all["evaluation.gain"] = fmt.Sprint(s.Found.Gain)
+	}
+	return all
+}

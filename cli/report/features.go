@@ -1,0 +1,30 @@
+package report
+
+import (
+	"encoding/json"
+
+	"cohort/cli/humanize"
+	"cohort/cli/session"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// printFeatureSummary prints the result of a job of kind features.
+func printFeatureSummary(p *session.Session, j wire.JobView) {
+	var set struct {
+		ID                      string
+		Students, Skills, Items int
+		Cut                     int64
+	}
+	if j.Kind != jobfile.KindFeatures || json.Unmarshal(j.Result["features"], &set) != nil {
+		return
+	}
+	if set.ID == wire.ErasedFile {
+		p.Printf("\nfeatures deleted, because a student was erased: run the job again\n")
+		return
+	}
+	p.Printf("\nfeatures of %s, %s and %s, %s\n",
+		humanize.Plural(set.Students, "student"), humanize.Plural(set.Skills, "skill"),
+		humanize.Plural(set.Items, "item"), humanize.FormatCutoff(set.Cut))
+	p.Printf("         cohort feature export %.12s --table users --to users.parquet\n", set.ID)
+}

@@ -1,0 +1,55 @@
+package report
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"cohort/cli/humanize"
+	"cohort/cli/progress"
+	"cohort/cli/session"
+	"cohort/coordinator/wire"
+)
+
+// FormatSettings formats hyperparameter values on one line, such as "model.hidden=64 train.lr=0.002".
+func FormatSettings(params map[string]json.RawMessage) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		parts = append(parts, name+"="+PlainValue(params[name]))
+	}
+	return progress.OneLine(strings.Join(parts, " "))
+}
+
+// PlainValue formats a JSON value in job file syntax. Numbers are rounded to four significant digits.
+func PlainValue(v json.RawMessage) string {
+	var x any
+	if json.Unmarshal(v, &x) != nil {
+		return string(v)
+	}
+	if f, ok := x.(float64); ok {
+		return humanize.RoundNumber(f)
+	}
+	return fmt.Sprint(x)
+}
+
+// printSearch prints the results of a job's hyperparameter search and cross-validation.
+func printSearch(p *session.Session, j wire.JobView) error {
+	var tuned wire.Tuned
+	var folds wire.Crossed
+	for key, into := range map[string]any{"tune": &tuned, "cross": &folds} {
+		if raw := j.Result[key]; raw != nil {
+			if err := json.Unmarshal(raw, into); err != nil {
+				return fmt.Errorf("read result %s of job %s: %w", key, j.ID, err)
+			}
+		}
+	}
+	if tuned.Best != nil {
+		p.Printf("study    trial %d is the best, validation AUC %.4f: %s\n", tuned.Number, tuned.Value, FormatSettings(tuned.Best))
+	}
+	if len(folds.AUC) > 0 {
+		p.Printf("folds    %d, mean AUC %.4f, spread %.1f %%\n", len(folds.AUC), folds.Mean, 100*folds.Spread)
+	}
+	return nil
+}

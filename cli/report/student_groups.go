@@ -1,0 +1,50 @@
+package report
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"cohort/cli/humanize"
+	"cohort/cli/progress"
+	"cohort/cli/session"
+	"cohort/coordinator/wire"
+)
+
+// StudentGroupsOf returns the metrics by student group in a job's result, or nil if the job has none.
+func StudentGroupsOf(j wire.JobView) (groups []wire.StudentGroup, err error) {
+	if raw := j.Result["student_groups"]; raw != nil {
+		if err := json.Unmarshal(raw, &groups); err != nil {
+			return nil, fmt.Errorf("cannot decode the \"student_groups\" field in the result of job %s: %w", j.ID, err)
+		}
+	}
+	return groups, nil
+}
+
+// PrintStudentGroups shows the test metrics for each value of the columns in data.columns.groups.
+func PrintStudentGroups(p *session.Session, groups []wire.StudentGroup) error {
+	if len(groups) == 0 {
+		return nil
+	}
+	rows := make([][]string, len(groups))
+	for k, g := range groups {
+		rows[k] = []string{
+			progress.OneLine(g.Column), progress.OneLine(g.Label()), progress.GroupDigits(g.Students), progress.GroupDigits(g.Answers),
+			intervalOrDash(g.AUC, g.AUCLow, g.AUCHigh), intervalOrDash(g.Calibration, g.CalibrationLow, g.CalibrationHigh),
+		}
+	}
+	p.Printf("\nPrediction quality by group of students, with 95 %% confidence intervals\n\n")
+	if err := p.PrintTable("COLUMN | VALUE | STUDENTS | ANSWERS | AUC | CALIBRATION ERROR", rows); err != nil {
+		return err
+	}
+	p.Printf("\nGroups with fewer than %d test students are pooled, as are the smallest groups if a column has more than %d.\n"+
+		"Chance inflates the calibration error of a small group, so compare the lower bounds.\n", wire.MinGroupStudents, wire.MaxGroupValues)
+	return nil
+}
+
+// intervalOrDash formats a metric with its confidence interval, or returns a dash if the metric is missing.
+func intervalOrDash(value, low, high *float64) string {
+	if value == nil {
+		return "-"
+	}
+	return fmt.Sprintf("%.4f (%s to %s)", *value, humanize.DecimalOrDash(low), humanize.DecimalOrDash(high))
+}

@@ -1,0 +1,134 @@
+package upload
+
+import (
+	"archive/zip"
+	"compress/flate"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"cohort/dataplane/source/files"
+	"cohort/dataplane/table/decode"
+)
+
+// IsDirectory reports whether path names a directory.
+func IsDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// LocalLog returns the event log at path. The logs in a directory are presented as a single file.
+func LocalLog(ctx context.Context, path string) (decode.File, error) {
+	if !IsDirectory(path) {
+		_, err := os.Stat(path)
+		return decode.LocalFile(path), err
+	}
+	d, err := files.SelectLocal(ctx, path)
+	if err != nil {
+		return decode.File{}, err
+	}
+	for k := range d.Files {
+		d.Files[k].Name = filepath.Base(path) + "/" + d.Files[k].Name
+	}
+	return d.File(filepath.Base(path)), nil
+}
+
+// packDir returns an open zip archive of an event log, which is either a single file or the selected files of a
+// directory. For a skipped file, the archive records only the name and the reason.
+func packDir(ctx context.Context, dir string) (*os.File, error) {
+	if !IsDirectory(dir) {
+		return writeArchive(dir, func(w *zip.Writer) error { return addFile(ctx, w, filepath.Base(dir), dir) })
+	}
+	d, err := files.SelectLocal(ctx, dir)
+	if err != nil {
+		return nil, err
+	}
+	return writeArchive(dir, func(w *zip.Writer) error {
+		for _, f := range d.Files {
+			if err := addFile(ctx, w, f.Name, filepath.Join(dir, filepath.FromSlash(f.Name))); err != nil {
+				return err
+			}
+		}
+		for _, skip := range d.Skipped {
+			if _, err := w.CreateHeader(decode.OmittedEntry(skip)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// packAll returns an open archive of all files in a directory that are not hidden.
+func packAll(ctx context.Context, dir string) (*os.File, error) {
+	return writeArchive(dir, func(w *zip.Writer) error {
+		empty := true
+		err := EachFile(dir, func(path string) error {
+			empty = false
+			name, err := filepath.Rel(dir, path)
+			if err != nil {
+				return err
+			}
+			return addFile(ctx, w, filepath.ToSlash(name), path)
+		})
+		if err == nil && empty {
+			return errors.New("the directory contains no files")
+		}
+		return err
+	})
+}
+
+// writeArchive returns an open zip archive of the files that fill adds. The same files always produce the same bytes.
+// The temporary file is already unlinked, so closing it frees its space.
+func writeArchive(source string, fill func(*zip.Writer) error) (*os.File, error) {
+	file, err := os.CreateTemp("", "cohort-")
+	if err != nil {
+		return nil, err
+	}
+	_ = os.Remove(file.Name()) // on systems that cannot remove an open file, the file is left behind
+	w := zip.NewWriter(file)
+	w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) { return flate.NewWriter(out, flate.BestSpeed) })
+	if err = errors.Join(fill(w), w.Close()); err == nil {
+		_, err = file.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		_ = file.Close() // the first error is more useful
+		return nil, fmt.Errorf("pack %s: %w", source, err)
+	}
+	return file, nil
+}
+
+// EachFile calls visit for each regular file below a directory, in lexical order. It skips names that begin with a dot.
+func EachFile(dir string, visit func(path string) error) error {
+	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		hidden := path != dir && strings.HasPrefix(d.Name(), ".")
+		switch {
+		case err != nil:
+			return err
+		case hidden && d.IsDir():
+			return fs.SkipDir
+		case hidden || !d.Type().IsRegular():
+			return nil
+		}
+		return visit(path)
+	})
+}
+
+// addFile adds a file to an archive, without its modification time.
+func addFile(ctx context.Context, w *zip.Writer, name, path string) error {
+	in, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer in.Close() //nolint:errcheck // read only
+	out, err := w.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate})
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, stoppableReader{ctx, in})
+	return err
+}
