@@ -42,6 +42,11 @@ CORES    := $(shell getconf _NPROCESSORS_ONLN)
 PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
+# Only tests use these large packages, and they spend little time in them. Without optimisation, they compile twice as fast.
+TEST_ONLY   := github.com/xuri/... github.com/getkin/... github.com/santhosh-tekuri/... go.yaml.in/yaml/v4/... \
+  github.com/twmb/franz-go/pkg/kfake cohort/.../systemtest cohort/bench/chaos cohort/.ci/...
+UNOPTIMISED := $(foreach packages,$(TEST_ONLY),'-gcflags=$(packages)=-N -l -dwarf=false')
+
 # The pattern ./... does not match hidden directories.
 CI_PACKAGES := ./.ci/additions ./.ci/newcode ./.ci/runner ./.ci/statements ./.ci/typecheck
 
@@ -55,7 +60,7 @@ run: build ## train on a local cluster while its leader and a worker are killed;
 	@exec bin/cohort demo $(if $(DEMO_IS_CONFIGURED),$(DEMO_FLAGS),--failover)
 
 test: ## test every package, in minutes; unchanged packages use Go's test cache
-	$(TEST) -short -timeout 20m ./... $(CI_PACKAGES)
+	$(TEST) $(UNOPTIMISED) -short -timeout 20m ./... $(CI_PACKAGES)
 
 # `make lint` alone skips a check of new code that this machine cannot run. In the suites, that is a failure.
 test-all test-release soak: export LINT_NO_SKIP = 1

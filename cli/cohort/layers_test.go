@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -97,10 +98,11 @@ type goPackage struct {
 	Imports    []string
 }
 
+var packageList = sync.OnceValues(exec.Command("go", "list", "-json=ImportPath,Doc,Imports", "cohort/...").Output)
+
 func listPackages(t *testing.T) []goPackage {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Doc,Imports", "cohort/...")
-	out, err := cmd.Output()
+	out, err := packageList()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}

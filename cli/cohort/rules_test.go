@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -37,17 +38,28 @@ func goFiles(t *testing.T, tests bool, visit func(path string, set *token.FileSe
 		if d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") != tests {
 			return nil
 		}
-		set := token.NewFileSet()
-		f, err := parser.ParseFile(set, path, nil, 0)
+		f, err := parseOnce(path)
 		if err != nil {
 			return err
 		}
-		visit(strings.TrimPrefix(filepath.ToSlash(path), root+"/"), set, f)
+		visit(strings.TrimPrefix(filepath.ToSlash(path), root+"/"), fileSet, f)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+var (
+	fileSet = token.NewFileSet()
+	parsers sync.Map // by path; see parseOnce
+)
+
+// parseOnce returns a file's syntax tree. All tests share it, so they must not change it.
+func parseOnce(path string) (*ast.File, error) {
+	parse := sync.OnceValues(func() (*ast.File, error) { return parser.ParseFile(fileSet, path, nil, 0) })
+	first, _ := parsers.LoadOrStore(path, parse)
+	return first.(func() (*ast.File, error))()
 }
 
 // Only the packages listed below may create listeners; all others must take a listener from their caller. That way,

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"syscall"
 
-	"cohort/cli/node"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
@@ -62,7 +61,7 @@ func ClassOf(err error) int {
 		return codeOf(reply.Code)
 	case errors.Is(err, context.DeadlineExceeded):
 		return Unavailable
-	case errors.Is(err, syscall.EADDRINUSE), errors.Is(err, node.ErrLocked):
+	case errors.Is(err, syscall.EADDRINUSE):
 		return Conflict
 	case errors.As(err, &operation):
 		return Unavailable

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"cohort/cli/exitcode"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
@@ -20,7 +21,7 @@ import (
 // Errors returned by Lock.
 var (
 	// ErrLocked means that another process is using the data directory.
-	ErrLocked = errors.New("data directory is in use")
+	ErrLocked error = &exitcode.Error{Code: exitcode.Conflict, Text: "data directory is in use"}
 	// ErrDir means that the data directory cannot be created or written to.
 	ErrDir = errors.New("data directory cannot be used")
 )

@@ -13,7 +13,6 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/packed"
-	"cohort/dataplane/source"
 	"cohort/dataplane/stream"
 	"cohort/kernels/cuda"
 	"cohort/worker/budget"
@@ -81,9 +80,11 @@ type Env struct {
 	Shards Shards
 	// Derived returns the place for one value that tasks derive from a shard set, after Shards.Histories has loaded the set. The worker
 	// keeps the value as long as the set. Derived may be nil.
-	Derived  func(set string) *atomic.Value
-	Stream   func(context.Context) *stream.Conn // returns the stream connection, or nil; without a connection, shards are not published
-	Attempts source.Sealer                      // the cluster's attempt log; nil if this worker cannot read it
+	Derived func(set string) *atomic.Value
+	Stream  func(context.Context) *stream.Conn // returns the stream connection, or nil; without a connection, shards are not published
+	// Attempts is the source.Sealer of the cluster's attempt log, or nil if this worker cannot read the log. Naming that type
+	// would link the client of every source into each package's tests.
+	Attempts func(ctx context.Context, after uint64) ([]dataplane.Segment, error)
 	// Forgotten returns the erased students, who must be excluded. If Forgotten is nil, there are none.
 	Forgotten func(ctx context.Context) (dataplane.Forgotten, error)
 
