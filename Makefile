@@ -42,7 +42,7 @@ CORES    := $(shell getconf _NPROCESSORS_ONLN)
 PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
-# Only tests use these large packages, and they spend little time in them. Without optimisation, they compile twice as fast.
+# Only tests use these large packages, and they spend little time in them. They compile faster without optimisation.
 TEST_ONLY   := github.com/xuri/... github.com/getkin/... github.com/santhosh-tekuri/... go.yaml.in/yaml/v4/... \
   github.com/twmb/franz-go/pkg/kfake cohort/.../systemtest cohort/bench/chaos cohort/.ci/...
 UNOPTIMISED := $(foreach packages,$(TEST_ONLY),'-gcflags=$(packages)=-N -l -dwarf=false')

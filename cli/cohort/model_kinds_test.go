@@ -33,7 +33,9 @@ func TestModelKinds_AreNeverComparedByName(t *testing.T) {
 			text, err := fs.ReadFile(root, path)
 			files++
 			for k, line := range strings.Split(string(text), "\n") {
-				if code, _, _ := strings.Cut(line, "//"); forbidden.MatchString(code) {
+				code, _, _ := strings.Cut(line, "//")
+				mayMatch := strings.Contains(code, "kt") || strings.Contains(code, "KT") || strings.Contains(code, ".Architecture")
+				if mayMatch && forbidden.MatchString(code) {
 					t.Errorf("%s:%d depends on one kind of model: add a capability to model.Description instead", path, k+1)
 				}
 			}
