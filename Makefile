@@ -44,7 +44,7 @@ TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(
 
 # Only tests use these large packages, and they spend little time in them. They compile faster without optimisation.
 TEST_ONLY   := github.com/xuri/... github.com/getkin/... github.com/santhosh-tekuri/... go.yaml.in/yaml/v4/... \
-  github.com/twmb/franz-go/pkg/kfake cohort/.../systemtest cohort/bench/chaos cohort/.ci/...
+  github.com/twmb/franz-go/pkg/kfake go/types cohort/.../systemtest cohort/bench/chaos cohort/.ci/...
 UNOPTIMISED := $(foreach packages,$(TEST_ONLY),'-gcflags=$(packages)=-N -l -dwarf=false')
 
 # The pattern ./... does not match hidden directories.

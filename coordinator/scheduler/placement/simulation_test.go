@@ -39,7 +39,11 @@ type simulation struct {
 func TestSimulation_KeepsProgressPrioritiesAndReasons(t *testing.T) {
 	t.Parallel()
 	seed := seedtest.Seed(t)
-	for world := range tiertest.Pick[uint64](200, 3000) {
+	worlds := tiertest.Pick[uint64](200, 3000)
+	if testing.Short() {
+		worlds = 50
+	}
+	for world := range worlds {
 		isSound := t.Run(fmt.Sprint(world), func(t *testing.T) {
 			s := &simulation{cluster: &cluster{schedulertest.Leveled(t, 1000)}, random: rand.New(rand.NewPCG(seed, world))}
 			s.work = map[string]int{}
