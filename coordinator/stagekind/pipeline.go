@@ -44,6 +44,7 @@ var (
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
 			featurelevel.JoinedAnswers, featurelevel.TimeColumns, featurelevel.UniformSources, featurelevel.StoredRecords,
+			featurelevel.RepeatedExports,
 		},
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{
@@ -159,6 +160,7 @@ var (
 	_ = defineKind(Promote, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.GuardedPromotions, featurelevel.StudentGroups, featurelevel.Starters,
+			featurelevel.OrderedReleases,
 		},
 		FailsExternally: true,
 		Inputs:          contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},

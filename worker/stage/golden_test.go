@@ -69,6 +69,7 @@ func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 	for _, earlier := range []int{orderedRules, formRules, timeRules, exportRules - 1, checkedRules, identityRules, columnRules, sourceRules} {
 		runVersion(stagekind.Extract, earlier, extraction, events)
 	}
+	runVersion(stagekind.Extract, stagekind.VersionAt(stagekind.Extract, featurelevel.StoredRecords), extraction, events)
 	extracted := run(stagekind.Extract, extraction, events)
 	spec := settings.DefaultValidate()
 	for _, level := range []int{featurelevel.ChangingCourses - 1, featurelevel.ChangingCourses} {
