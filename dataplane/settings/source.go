@@ -84,9 +84,6 @@ func (l *Lake) HasForms() bool {
 // PostgresFull is the mode in which each run reads all rows.
 const PostgresFull = "full"
 
-// DefaultPostgresKey is the default of Postgres.Key.
-const DefaultPostgresKey = "id"
-
 // Postgres configures a PostgreSQL source: a table or a query.
 type Postgres struct {
 	// URL is a secret reference to the PostgreSQL connection URL.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cohort/dataplane/settings"
+	"cohort/dataplane/source/postgres"
 	"cohort/dataplane/table/schema"
 )
 
@@ -19,7 +20,7 @@ func warnOfTableRevisions(c *config, carried carriedOver) []string {
 		return []string{fmt.Sprintf("updated rows have replaced %d stored answers. data.columns.updated: %s chooses only among the table's "+
 			"current rows. To keep first tries, read a table that has a row for each try", changed, settings.FirstRecord)}
 	}
-	key := cmp.Or(c.source.Postgres.Key, settings.DefaultPostgresKey)
+	key := cmp.Or(c.source.Postgres.Key, postgres.DefaultKey)
 	hasOneRowPerID := containsColumn(schema.OperandNames(columns.ID), key)
 	if !hasRevisions(columns) || hasOneRowPerID {
 		return nil

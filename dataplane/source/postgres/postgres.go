@@ -16,6 +16,9 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
+// DefaultKey is the default of settings.Postgres.Key.
+const DefaultKey = "id"
+
 // Source implements source.Source for a table or a query on PostgreSQL 14 or newer. Rows are selected by the
 // transaction that wrote them (see xidSet), so an increment also includes the rows of transactions that committed late.
 // An increment requires that the extracted rows are unchanged. Plan and Read each run in a single read-only transaction,
@@ -60,7 +63,7 @@ func Open(_ context.Context, s settings.Postgres) (*Source, error) {
 		s.Batch = pgBatch
 	}
 	if s.Key == "" {
-		s.Key = settings.DefaultPostgresKey
+		s.Key = DefaultKey
 	}
 	if s.Mode != "" && s.Mode != settings.PostgresFull {
 		return nil, &dataplane.InputError{File: "source.postgres.mode", Text: fmt.Sprintf("%q is unknown to this worker", s.Mode)}
