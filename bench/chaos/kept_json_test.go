@@ -44,7 +44,10 @@ func jsonDifferences(path string, got, want any) (found []string) {
 		}
 		return found
 	}
-	if path == ".warning" && strings.Contains(fmt.Sprint(got), fmt.Sprint(want)) { // later releases add warnings to a job
+	if path == ".warning" && hasWarnings(fmt.Sprint(got), fmt.Sprint(want)) {
+		return nil
+	}
+	if path == ".histories.waiting" { // it is advice about the current state, and is not stored
 		return nil
 	}
 	if !cmp.Equal(got, want) {
@@ -68,4 +71,16 @@ func isZeroJSON(value any) bool {
 	default:
 		return value == nil || reflect.ValueOf(value).IsZero()
 	}
+}
+
+// hasWarnings reports whether a job still has each of the wanted warnings. Later releases add warnings, and reword the advice
+// that follows a warning's colon.
+func hasWarnings(got, want string) bool {
+	for warning := range strings.SplitSeq(want, "; ") {
+		subject, _, _ := strings.Cut(warning, ": ")
+		if !strings.Contains(got, subject) {
+			return false
+		}
+	}
+	return true
 }
