@@ -26,6 +26,9 @@ func checkOverwrite(ctx context.Context, c *config, o outcome) (accepted map[int
 		return nil, nil //nolint:nilnil // nothing was accepted
 	}
 	newest := cmp.Or(c.start.base, o.rows.plan.Base) // the plan's base may precede the run that has accepted
+	if newest == "" {
+		return nil, nil //nolint:nilnil // the earlier extraction only replaces an erased upload; see readCleanedExport
+	}
 	base, err := lake.ReadExtraction(ctx, c.env.Blobs, newest)
 	if err != nil {
 		return nil, err
