@@ -8,7 +8,7 @@ import tempfile
 import warnings
 
 job = json.load(sys.stdin)
-sys.path.insert(0, "python/src")
+sys.path.insert(0, "../python/src")
 os.environ["MLFLOW_TRACKING_URI"] = job["url"]
 out, sys.stdout = sys.stdout, sys.stderr
 
