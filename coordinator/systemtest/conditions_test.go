@@ -77,7 +77,8 @@ var conditions = map[string]func(s *troubled) (end func()){
 		s.startWorker("w2")
 		s.net.Mute("w1", "w2")
 		job := s.pipeline(simulate.Config{Students: 40, Skills: 3, Answers: 10, Seed: 1}, "")
-		s.submit(strings.Replace(job, "workers: 1", "workers: 2", 1))
+		// With a minimum of one, a worker could finish this short job before the other has tried to connect.
+		s.submit(strings.Replace(job, "workers: 1", "workers: {min: 2, max: 2}", 1))
 		return func() { s.net.Heal("w1") }
 	},
 	jobfile.WhenNoWorkers: (*troubled).loseWorker,
