@@ -183,8 +183,7 @@ func TestSourceEdit_KeepsOrCountsStoredAnswers(t *testing.T) {
 		},
 		"ShortenedFile": func(l *lessonLake) {
 			l.put(2, strings.Join(strings.SplitAfter(lessonLog(2), "\n")[:191], ""))
-			l.fail("no longer have 10 stored answers")
-			l.run(extractCounts{400, 390, 0}, "source.accept_gap=true")
+			l.run(extractCounts{400, 390, 0}) // the missing answers have expired, and stay
 		},
 	} {
 		t.Run(name, func(t *testing.T) { play(newLessonLake(t, url)) })
