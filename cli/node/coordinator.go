@@ -108,12 +108,31 @@ func (o *runningCoordinator) awaitCertificate(ctx context.Context) error {
 	}
 }
 
-// runningCoordinator is a running node with its credentials, stream server and addresses.
+// runningCoordinator is a running node with its credentials, stream server and addresses. The node and the server are behind
+// interfaces, because every package that can reach their types compiles all generic code that their fields use.
 type runningCoordinator struct {
-	*coordinator.Node
+	lifecycle
 	protection protection
-	stream     *stream.Server
+	stream     streamServer
 	http, raft string // actual listen addresses, as HOST:PORT
+}
+
+// lifecycle is implemented by coordinator.Node.
+type lifecycle interface {
+	Addr() string
+	Refused() <-chan error
+	Corrupt() <-chan struct{}
+	Superseded() <-chan struct{}
+	SetAside() error
+	Reload(next coordinator.Reloadable)
+	PrepareStop(ctx context.Context)
+	Close() error
+}
+
+// streamServer is implemented by stream.Server.
+type streamServer interface {
+	Ready() bool
+	Connect(ctx context.Context) (*stream.Conn, error)
 }
 
 // open starts the node on its data directory. The time argument is the value of Directory.Since for that directory.

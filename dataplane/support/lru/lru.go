@@ -13,9 +13,9 @@ type Cache[K comparable, V any] struct {
 	limit int64
 	size  func(K, V) int64
 
-	mu    sync.Mutex // guards the fields below
-	cache *simplelru.LRU[K, V]
-	bytes int64 // total size of the entries
+	mu    sync.Mutex               // guards the fields below
+	cache simplelru.LRUCache[K, V] // an interface, so that only the callers of New compile the implementation
+	bytes int64                    // total size of the entries
 }
 
 // New returns a cache with a capacity of limit bytes. size estimates the bytes of an entry, and must always return the
