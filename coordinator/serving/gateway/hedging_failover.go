@@ -145,6 +145,7 @@ func (s *replicaSearch) searchAfterFirst(
 // unless the model has only just lost its last replica.
 func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica, error) {
 	for {
+		routing := s.g.table.Load()
 		for r := s.nextReplica(); r != nil; r = s.nextReplica() {
 			if result := s.tryReplica(ctx, r); result != nil {
 				return s.finishWith(ctx, result)
@@ -155,7 +156,8 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 		}
 
 		foundNoReplica := len(s.tried) == 0 && len(s.inFlight) == 0 && s.lastErr == nil
-		if foundNoReplica && !s.g.justLostLastReplica(s.name, s.retryLimit) {
+		isCurrent := s.g.table.Load() == routing // a newer table may have a replica that this round missed
+		if foundNoReplica && isCurrent && !routing.justLostLastReplica(s.name, s.retryLimit) {
 			s.countUnrouted()
 			return nil, nil, errNoReplica
 		}
@@ -201,8 +203,8 @@ func (s *replicaSearch) isTimeOver() bool {
 }
 
 // justLostLastReplica reports whether a model lost its last replica less than the given duration ago.
-func (g *Gateway) justLostLastReplica(name string, within time.Duration) bool {
-	m := g.table.Load().models[name]
+func (t *table) justLostLastReplica(name string, within time.Duration) bool {
+	m := t.models[name]
 	return m != nil && time.Since(m.lostAt) < within
 }
 

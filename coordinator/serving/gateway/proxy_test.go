@@ -348,6 +348,33 @@ func TestProxy_WaitsForReplacementReplica(t *testing.T) {
 	}
 }
 
+// The replacement may enter the routing table just after a waiting request has found no replica there.
+func TestProxy_FindsReplicaThatArrivesDuringTheSearch(t *testing.T) {
+	o := newFakeCluster(t, "")
+	replacement := deployed(trafficRoutes(100), []*fake{newFake(t)})
+	o.deploy(deployed(trafficRoutes(100), nil))
+	request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/invocations", nil)
+	forwarded := replicaRequest{method: http.MethodPost, uri: "/invocations", header: http.Header{}, timeout: time.Minute}
+	search, err := o.newProxySearch(request, forwarded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	candidates := search.candidates
+	lookups := 0
+	search.candidates = func() []*replica {
+		found := candidates()
+		lookups++
+		if lookups == 2 { // the first round, which follows the choice of a first replica
+			o.deploy(replacement)
+		}
+		return found
+	}
+	_, _, err = search.run(t.Context())
+	if err != nil {
+		t.Errorf("the search failed although a replica is ready: %v", err)
+	}
+}
+
 // A coordinator that has just started may learn about a model before it learns about the model's replicas.
 func TestProxy_WaitsForFirstReplicaAfterStartup(t *testing.T) {
 	o := newFakeCluster(t, "")
