@@ -138,8 +138,8 @@ func (m *model) moves(all []*modelAnswer) map[*modelAnswer]*modelAnswer {
 	for _, a := range all {
 		newest := a
 		for _, other := range all {
-			isNewer := other.revision > newest.revision || (isUnique && newest.isOlderThan(other.revision, other.file))
-			if other.id == a.id && other.time == a.time && isNewer {
+			mayReplace := other.id == a.id && other.time == a.time && (isUnique || other.revision > a.revision)
+			if mayReplace && newest.isOlderThan(other.revision, other.file) {
 				newest = other
 			}
 		}
