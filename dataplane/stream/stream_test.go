@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -196,6 +197,9 @@ func TestStream_WorksUnderSynctest(t *testing.T) {
 			t.Errorf("%q, %v", got, err)
 		}
 		c.Close()
+		for s.HasRequests() { // Close would wait on a timer, but a running NATS server stops the simulated clock
+			runtime.Gosched()
+		}
 		s.Close()
 		<-time.After(time.Minute) // lets the server's remaining timers expire in simulated time
 	})

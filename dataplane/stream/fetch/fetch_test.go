@@ -88,7 +88,8 @@ func TestHistories_BacksOffFromUnresponsiveStream(t *testing.T) {
 	_, id := shardSet(t, b)
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		srv, err := stream.StartServer(t.Context(), stream.ServerConfig{Dir: dir, Logger: slog.New(slog.DiscardHandler)})
+		// The server is never started, because a running NATS server stops the simulated clock.
+		srv, err := stream.NewServer(stream.ServerConfig{Dir: dir, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +98,6 @@ func TestHistories_BacksOffFromUnresponsiveStream(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		srv.Close()
 		var said strings.Builder
 		f := fetch.New("", b, conn, slog.New(slog.NewTextHandler(&said, nil)))
 		asks := func() bool {
