@@ -224,7 +224,8 @@ func (s *site) breakBound(traffic *bench.Traffic, seen *answers) {
 	if took != 0 && (took < boundFor || isLate) {
 		s.t.Errorf("a bound that may be broken for %v was held after %v", boundFor, took)
 	}
-	namesBoth := strings.Contains(back.Reason, "p99") && strings.Contains(back.Reason, "version 1")
+	comparesVersions := strings.Contains(back.Reason, "ms for version 1") || strings.Contains(back.Reason, "per answer of version 1")
+	namesBoth := strings.Contains(back.Reason, "p99") && comparesVersions
 	if !namesBoth || seen.of(3).IsZero() {
 		s.t.Errorf("rolled back because: %s", back.Reason)
 	}

@@ -187,6 +187,8 @@ func TestServer_AdvertisesSpecificAddressWhenListeningOnAll(t *testing.T) {
 func TestStream_WorksUnderSynctest(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
+	realDeadline, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	synctest.Test(t, func(t *testing.T) {
 		s := server(t, dir, "", 0)
 		c := connect(t, s)
@@ -198,6 +200,9 @@ func TestStream_WorksUnderSynctest(t *testing.T) {
 		}
 		c.Close()
 		for s.HasRequests() { // Close would wait on a timer, but a running NATS server stops the simulated clock
+			if realDeadline.Err() != nil {
+				panic("the server has not finished its requests") // after t.Fatal, the bubble would wait for the server forever
+			}
 			runtime.Gosched()
 		}
 		s.Close()

@@ -178,7 +178,8 @@ func (m *term) extractAsAdvised() wire.TaskResult {
 		return r
 	case m.isDeclared():
 		m.t.Fatalf("extraction with the correct id_unique: %v", err)
-	case strings.Contains(err.Error(), "would lose all their answers"), len(m.model.events()) == 0:
+	case strings.Contains(err.Error(), "would lose all their answers"),
+		strings.Contains(err.Error(), "no events") && len(m.model.events()) == 0:
 		m.declare(new(m.truth.isIDUnique()))
 		return m.extract()
 	}
