@@ -159,11 +159,21 @@ func (c *Conn) findStreams(ctx context.Context, replicas int) error {
 	return nil
 }
 
+// standaloneFiles returns the directory in which NATS keeps the streams of a standalone server.
+func (s *Server) standaloneFiles() string { return filepath.Join(s.dir(false), "jetstream") }
+
+// IsMovingLogs reports whether the server has joined a cluster that may still lack some lines from its standalone time.
+func (s *Server) IsMovingLogs() bool {
+	_, clusterErr := os.Stat(s.dir(true)) // s.joined would need configMu, which the move holds
+	_, standaloneErr := os.Stat(s.standaloneFiles())
+	return clusterErr == nil && standaloneErr == nil
+}
+
 // moveLogs moves any logs that this server stored while it was standalone into the cluster. It runs a private second
 // server on the old directory, and deletes the directory at the end. After a crash or an error, the next call resumes
 // the move.
 func (s *Server) moveLogs(ctx context.Context, to *Conn) error {
-	old := filepath.Join(s.dir(false), "jetstream")
+	old := s.standaloneFiles()
 	if _, err := os.Stat(old); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}

@@ -29,6 +29,20 @@ func applyCommand(t *testing.T, s *state.Store, n wire.Number, body any) {
 	}
 }
 
+// connectLeader returns a leader with an empty state that uses the given server.
+func connectLeader(t *testing.T, server *stream.Server) *Node {
+	t.Helper()
+	conn, err := server.Connect(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := Config{Server: server, State: state.New(), Leads: func() bool { return true }, Log: slog.New(slog.DiscardHandler)}
+	n := &Node{Config: config, conn: conn, erasing: make(chan struct{}, 1)}
+	n.lines = stream.StartAppender(t.Context(), server, conn, config.Log)
+	t.Cleanup(n.Close)
+	return n
+}
+
 // newErasedNode returns a leader whose job j has logged lines before an erasure.
 func newErasedNode(t *testing.T, level int) *Node {
 	t.Helper()
@@ -38,13 +52,7 @@ func newErasedNode(t *testing.T, level int) *Node {
 		t.Fatal(err)
 	}
 	t.Cleanup(server.Close)
-	config := Config{Server: server, State: state.New(), Leads: func() bool { return true }, Log: log}
-	n := &Node{Config: config, erasing: make(chan struct{}, 1)}
-	if n.conn, err = server.Connect(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	n.lines = stream.StartAppender(t.Context(), server, n.conn, log)
-	t.Cleanup(n.Close)
+	n := connectLeader(t, server)
 
 	applyCommand(t, n.State, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	var stages []wire.Stage

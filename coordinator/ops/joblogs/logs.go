@@ -2,7 +2,6 @@ package joblogs
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -34,13 +33,19 @@ func (n *Node) Read(ctx context.Context, job string, from uint64, wait time.Dura
 	settled, cancel := context.WithTimeout(ctx, flushTimeout)
 	n.lines.Settle(settled)
 	cancel()
+	if n.Server.IsMovingLogs() {
+		return wire.LogsReply{}, unavailable("they are moving to the other coordinators")
+	}
 	entries, next, err := n.conn.ReadLog(ctx, job, from, maxPageLines, wait)
 	if err != nil {
-		return wire.LogsReply{}, &wire.Error{
-			Code: wire.CodeNoLeader, Message: fmt.Sprintf("logs cannot be read now: %v", err),
-		}
+		return wire.LogsReply{}, unavailable(err.Error())
 	}
 	return wire.LogsReply{Lines: logLinesOf(entries), Next: next}, nil
+}
+
+// unavailable returns an error after which clients retry.
+func unavailable(reason string) error {
+	return &wire.Error{Code: wire.CodeNoLeader, Message: "logs cannot be read now: " + reason}
 }
 
 // MemoryLogs keeps the newest log lines of all jobs in memory, for a node without a stream server.
