@@ -19,8 +19,8 @@ type FittedSummary struct {
 	Items    int          `json:"items"`
 }
 
-// AddTracing counts a skill's parameters, and extends their ranges.
-func (s *FittedSummary) AddTracing(t wire.Tracing) {
+// addTracing counts a skill's parameters, and extends their ranges.
+func (s *FittedSummary) addTracing(t wire.Tracing) {
 	if s.Traced == 0 {
 		s.Min = t
 	}
@@ -55,4 +55,21 @@ func (s *FittedSummary) describeTracing() string {
 	lo, hi := s.Min, s.Max
 	return fmt.Sprintf("fitted for %s: prior %.2f-%.2f, learn %.2f-%.2f, guess %.2f-%.2f, slip %.2f-%.2f",
 		humanize.Plural(s.Traced, "skill"), lo.Prior, hi.Prior, lo.Learn, hi.Learn, lo.Guess, hi.Guess, lo.Slip, hi.Slip)
+}
+
+// SummarizeFitted returns nil if c is nil.
+func SummarizeFitted(c *wire.Curriculum) *FittedSummary {
+	if c == nil {
+		return nil
+	}
+	s := &FittedSummary{Ordered: c.Ordered, Skills: len(c.Skills), HalfLife: c.HalfLife, Items: len(c.Easiness)}
+	for _, skill := range c.Skills {
+		if skill.Unplaced {
+			s.Unplaced++
+		}
+		if skill.Tracing != nil {
+			s.addTracing(*skill.Tracing)
+		}
+	}
+	return s
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"cohort/dataplane/lake"
 	"cohort/dataplane/source/files"
 	"cohort/dataplane/table/decode"
 )
@@ -129,6 +130,6 @@ func addFile(ctx context.Context, w *zip.Writer, name, path string) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(out, stoppableReader{ctx, in})
+	_, err = io.Copy(out, lake.ContextReader(ctx, in))
 	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"cohort/cli/session"
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/lake"
 	"cohort/dataplane/support/bytesize"
 )
 
@@ -63,7 +64,7 @@ var errFileChanged = errors.New("the file changed while it was read")
 // hashContent returns the hash and the size of a file's whole content.
 func hashContent(ctx context.Context, f *os.File) (hash string, size int64, err error) {
 	sum := sha256.New()
-	size, err = io.Copy(sum, stoppableReader{ctx, io.NewSectionReader(f, 0, math.MaxInt64)})
+	size, err = io.Copy(sum, lake.ContextReader(ctx, io.NewSectionReader(f, 0, math.MaxInt64)))
 	return hex.EncodeToString(sum.Sum(nil)), size, err
 }
 
@@ -77,19 +78,6 @@ func OpenClientFile(ctx context.Context, path string, pack bool) (*os.File, erro
 		return packAll(ctx, path)
 	}
 	return os.Open(path)
-}
-
-// stoppableReader is a reader that fails once its context is done.
-type stoppableReader struct {
-	ctx context.Context //nolint:containedctx // Read takes no context
-	r   io.Reader
-}
-
-func (s stoppableReader) Read(b []byte) (int, error) {
-	if err := s.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return s.r.Read(b)
 }
 
 // Resolve uploads the files that spec refers to, and replaces their paths with their hashes. A relative path is

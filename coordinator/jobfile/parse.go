@@ -73,14 +73,7 @@ func (d *decoder) decodeSpec(root *yaml.Node) Spec {
 // ParseStrict decodes a YAML mapping into the struct that into points to. It reports unknown keys, repeated keys and
 // values of the wrong type, each with its line number. Fields whose keys are absent keep their values.
 func ParseStrict(file string, text []byte, into any) error {
-	d := newDecoder(file, nil)
-	if root := d.parseDocument(text); root != nil {
-		d.decode(root, into)
-	}
-	if len(d.faults) > 0 {
-		return &SpecError{Faults: d.sortedErrors()}
-	}
-	return nil
+	return ParseChecked(file, text, into, func(Noter) {})
 }
 
 // Text returns the specification as a job file, which ParseSpec parses to the same Spec. Default values are written

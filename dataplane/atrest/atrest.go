@@ -19,6 +19,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"time"
+
+	"cohort/dataplane/support/sleep"
 )
 
 // Setting configures encryption at rest for a node's data directory. See `cohort docs security`.
@@ -114,14 +116,8 @@ const refreshEvery = 20 * time.Second
 
 // Run calls Refresh periodically until ctx is done, so that rotating the secret needs no restart.
 func (r *Keyring) Run(ctx context.Context) {
-	ticker := time.NewTicker(refreshEvery)
-	defer ticker.Stop()
-	for lastError := ""; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	lastError := ""
+	for range sleep.Ticks(ctx, refreshEvery) {
 		err := r.Refresh()
 		if err != nil && err.Error() != lastError {
 			r.log.Warn("cannot rewrap the keys of the data directory", "error", err)

@@ -111,3 +111,14 @@ func versionEngine(v *wire.ModelVersion) string {
 	}
 	return humanize.ValueOrDash(v.Engine)
 }
+
+// describeStage returns a version's stage, with a suffix if the version is external or its weights were deleted.
+func describeStage(v *wire.ModelVersion) string {
+	if v.External != nil {
+		return string(v.Stage) + ", external"
+	}
+	if !v.HasWeights() {
+		return string(v.Stage) + ", forgotten"
+	}
+	return string(v.Stage)
+}

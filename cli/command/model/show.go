@@ -39,7 +39,7 @@ func (p *program) modelShowCommand() *cli.Command {
 		if s.Advice, err = readAdvice(c.Context, api, s); err != nil {
 			return err
 		}
-		s.Fitted = summarizeFitted(s.Lineage.Curriculum)
+		s.Fitted = report.SummarizeFitted(s.Lineage.Curriculum)
 		if p.Format == "json" {
 			return p.PrintJSON(s)
 		}
@@ -166,7 +166,7 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 	if m.Mastered != nil {
 		rows = append(rows, []string{"mastered", report.DescribePromise(m.Mastered)})
 	}
-	if fitted := summarizeFitted(m.Curriculum); fitted != nil {
+	if fitted := report.SummarizeFitted(m.Curriculum); fitted != nil {
 		rows = append(rows, fitted.Rows()...)
 	}
 	if forgotten != "" {

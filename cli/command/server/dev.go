@@ -14,6 +14,7 @@ import (
 	"cohort/cli/inprocess"
 	"cohort/cli/node"
 	"cohort/cli/session"
+	"cohort/coordinator/jobfile"
 )
 
 type program struct{ *session.Session }
@@ -126,4 +127,16 @@ func (p *program) untilEOF(c *cli.Context) context.Context {
 		_, _ = io.Copy(io.Discard, p.In) // a read error counts as EOF
 	}()
 	return ctx
+}
+
+// readAlerts reads a file that contains only an alerts section. It returns the zero value if path is empty.
+func readAlerts(path string) (jobfile.AlertsSpec, error) {
+	if path == "" {
+		return jobfile.AlertsSpec{}, nil
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return jobfile.AlertsSpec{}, fmt.Errorf("read --alerts: %w", err)
+	}
+	return jobfile.ParseAlerts(path, text)
 }

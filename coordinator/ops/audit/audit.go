@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 // Config configures an audit trail.
@@ -111,14 +112,7 @@ const syncInterval = time.Second
 
 // syncRegularly writes the counts of refusals that are due and syncs the newest file, until ctx ends.
 func (l *Log) syncRegularly(ctx context.Context) {
-	ticker := time.NewTicker(syncInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	for range sleep.Ticks(ctx, syncInterval) {
 		l.retryAfterFailure()
 		l.endRefusalPeriods(time.Now().Add(-refusalPeriod))
 		if err := l.sync(); err != nil {

@@ -108,9 +108,9 @@ func loadState(ctx context.Context, from Reader, m *Manifest) (*state.View, erro
 	return s.Read(), nil
 }
 
-// forEachBlob calls visit for each blob, with up to maxTransfers concurrent calls. The first error cancels the context
+// forEachBlob calls visit for each blob or hash, with up to maxTransfers concurrent calls. The first error cancels the context
 // of the other calls and is returned. It returns nil only if every blob was visited.
-func forEachBlob(ctx context.Context, all []blob, visit func(ctx context.Context, b blob) error) error {
+func forEachBlob[B blob | string](ctx context.Context, all []B, visit func(ctx context.Context, b B) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxTransfers)
 	for _, b := range all {

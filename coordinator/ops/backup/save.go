@@ -2,7 +2,6 @@ package backup
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/support/panics"
 )
 
 // Cluster is the cluster that a snapshot is taken of.
@@ -123,7 +121,7 @@ func (s *saver) storeFiles(ctx context.Context) (*Manifest, error) {
 	// Checkpoints are copied first, since training may remove them at any time.
 	hashes := slices.Concat(m.Checkpoints, snapshot.Hashes)
 	for _, some := range [][]string{m.Checkpoints, snapshot.Hashes} {
-		if err := s.copyBlobs(ctx, some); err != nil {
+		if err := forEachBlob(ctx, some, s.reuseOrCopyBlob); err != nil {
 			return nil, err
 		}
 	}
@@ -251,19 +249,7 @@ func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error)
 	return text, w.compressedBytes, nil
 }
 
-// copyBlobs stores the blobs that have no intact copy in the backup. It skips blobs that the cluster has lost.
-func (s *saver) copyBlobs(ctx context.Context, hashes []string) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(maxTransfers)
-	for _, hash := range hashes {
-		if err := ctx.Err(); err != nil {
-			return cmp.Or(group.Wait(), err)
-		}
-		group.Go(func() error { return panics.Catch(ctx, func() error { return s.reuseOrCopyBlob(ctx, hash) }) })
-	}
-	return group.Wait()
-}
-
+// reuseOrCopyBlob stores a blob that has no intact copy in the backup. It skips a blob that the cluster has lost.
 func (s *saver) reuseOrCopyBlob(ctx context.Context, hash string) error {
 	if ok, err := s.reuse(ctx, blobFile(hash), hash); ok || err != nil {
 		return err

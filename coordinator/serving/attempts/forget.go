@@ -5,23 +5,9 @@ import (
 	"errors"
 )
 
-// SeqsOf returns the sequence numbers of all of a student's attempts, in ascending order. It waits until the index is
-// up to date.
-func (l *Log) SeqsOf(ctx context.Context, student string) (seqs []uint64, err error) {
-	v := l.State.Read()
-	if err := l.updateIndex(ctx, v); err != nil {
-		return nil, err
-	}
-	h, err := l.historyOf(ctx, v, nil, student)
-	if err != nil {
-		return nil, err
-	}
-	err = h.visit(0, h.total(), func(e *entry) { seqs = append(seqs, e.Seq) })
-	return seqs, err
-}
-
-// SeqsOfMask is like SeqsOf, but identifies the student by the result of access.MaskStudent with the cluster's audit
-// key. It may omit unsealed attempts, because finding them would mask the whole tail for each student.
+// SeqsOfMask returns the sequence numbers of a student's attempts, in ascending order. It waits until the index is up to date.
+// mask is the result of access.MaskStudent with the cluster's audit key. Unsealed attempts may be omitted, because finding them
+// would mask the whole tail for each student.
 func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err error) {
 	v := l.State.Read()
 	key := v.AuditKey()

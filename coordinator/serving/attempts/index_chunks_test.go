@@ -2,6 +2,7 @@ package attempts
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -387,4 +388,19 @@ func TestUpdateIndex_KeepsIndexUntilCaughtUp(t *testing.T) {
 	if through, err := c.index.through(); through != 1 {
 		t.Errorf("the index ends at %d, %v; want 1", through, err)
 	}
+}
+
+// SeqsOf returns the sequence numbers of all of a student's attempts, in ascending order. It waits until the index is
+// up to date.
+func (l *Log) SeqsOf(ctx context.Context, student string) (seqs []uint64, err error) {
+	v := l.State.Read()
+	if err := l.updateIndex(ctx, v); err != nil {
+		return nil, err
+	}
+	h, err := l.historyOf(ctx, v, nil, student)
+	if err != nil {
+		return nil, err
+	}
+	err = h.visit(0, h.total(), func(e *entry) { seqs = append(seqs, e.Seq) })
+	return seqs, err
 }

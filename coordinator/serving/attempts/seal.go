@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 // These constants determine when the log's tail is sealed, and the size of the segments.
@@ -17,15 +18,8 @@ const (
 
 // sealRegularly seals the tail whenever it is due, until ctx ends.
 func (l *Log) sealRegularly(ctx context.Context) {
-	ticker := time.NewTicker(sealInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			l.sealIfDue(ctx)
-		}
+	for range sleep.Ticks(ctx, sealInterval) {
+		l.sealIfDue(ctx)
 	}
 }
 

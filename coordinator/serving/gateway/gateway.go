@@ -166,15 +166,8 @@ func (g *Gateway) Run(ctx context.Context) {
 
 // repeat calls do at an interval until ctx ends.
 func (g *Gateway) repeat(ctx context.Context, d time.Duration, do func()) {
-	ticker := time.NewTicker(d)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			do()
-		}
+	for range sleep.Ticks(ctx, d) {
+		do()
 	}
 }
 

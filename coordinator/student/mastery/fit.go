@@ -241,14 +241,7 @@ func rowsKeepPromise(rows []clusters, thresholds []float64, target *big.Rat) boo
 	return true
 }
 
-// Measure reports how well a promise holds for the students in tracks.
-func Measure(tracks []Track, rule *Rule, promise *wire.MasteryPromise, threads int) *wire.MasteryResult {
-	m := NewMeasurement(rule, promise)
-	m.Add(tracks, threads)
-	return m.Result()
-}
-
-// Measurement is like Measure for students who are added in several steps.
+// Measurement reports how well a promise holds for students, who may be added in several steps.
 type Measurement struct {
 	rule    *Rule
 	promise *wire.MasteryPromise

@@ -92,7 +92,9 @@ func TestWarning_NamesTheCause(t *testing.T) {
 	} {
 		rule := NewRule(nil, nil)
 		promise, support := Fit(tracks, rule, 0.85, 1)
-		result := Measure(tracks, rule, promise, 1)
+		measurement := NewMeasurement(rule, promise)
+		measurement.Add(tracks, 1)
+		result := measurement.Result()
 		if result.Support = support; !strings.Contains(Warning(result), want) {
 			t.Errorf("got %q, want %q in it", Warning(result), want)
 		}

@@ -1,4 +1,4 @@
-// Package sleep provides a cancelable sleep.
+// Package sleep provides a cancelable sleep and a cancelable ticker.
 package sleep
 
 import (
@@ -15,5 +15,23 @@ func For(ctx context.Context, d time.Duration) bool {
 		return false
 	case <-timer.C:
 		return ctx.Err() == nil
+	}
+}
+
+// Ticks yields at the given interval until ctx is done. The first tick comes after one interval. A slow loop skips ticks.
+func Ticks(ctx context.Context, interval time.Duration) func(yield func() bool) {
+	return func(yield func() bool) {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+			}
+			if !yield() {
+				return
+			}
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
+	"cohort/dataplane/support/sleep"
 )
 
 // tick is how often the leader evaluates the alert rules and looks for notices that are due.
@@ -109,19 +110,12 @@ func runWatcher(ctx context.Context, c Config, file Settings) {
 	w := &watcher{Config: c, settings: settings, notifier: notify.Start(ctx, settings.Receivers, c.Log), term: c.Term()}
 	defer w.notifier.Wait()
 	defer cancel()
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
+	for range sleep.Ticks(ctx, tick) {
+		if c.State.Read().AlertSettings().ModifyIndex != stored.ModifyIndex {
 			return
-		case <-ticker.C:
-			if c.State.Read().AlertSettings().ModifyIndex != stored.ModifyIndex {
-				return
-			}
-			if len(settings.Rules) > 0 {
-				w.checkRules(ctx, time.Now())
-			}
+		}
+		if len(settings.Rules) > 0 {
+			w.checkRules(ctx, time.Now())
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package model
+package report
 
 import (
 	"testing"
@@ -21,7 +21,7 @@ func TestSummarizeFitted_GivesCountsAndRanges(t *testing.T) {
 		{"half-life", "30 days"},
 		{"item easiness", "fitted for 1 item"},
 	}
-	if diff := cmp.Diff(want, summarizeFitted(c).Rows()); diff != "" {
+	if diff := cmp.Diff(want, SummarizeFitted(c).Rows()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
