@@ -36,6 +36,14 @@ type Cluster struct {
 	processes map[string]*process // by node ID; nil after Close
 }
 
+// Prepare makes Go check now whether Linux supports pidfds. Go would otherwise check before it starts the first node, with a vfork
+// that does not block signals, so that a Ctrl-C can crash this process. Call Prepare before creating anything that needs a cleanup.
+func Prepare() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release() // fails only on Windows
+	}
+}
+
 // New returns a cluster without nodes. The caller must call Close.
 func New(config Config) *Cluster {
 	return &Cluster{config: config, processes: map[string]*process{}}

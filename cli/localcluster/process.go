@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+
+	"cohort/cli/exitcode"
 )
 
 // quotedLines is the number of log lines that the error of a crashed node quotes. The log itself is deleted with the directory.
@@ -57,11 +59,24 @@ func startProcess(config Config, role, id string) (*process, error) {
 		p.readOutput(stdout)
 		_ = cmd.Wait() // ProcessState describes the exit
 		p.err = fmt.Errorf("%s %s ended unexpectedly (%v); its log ends with:\n%s", role, id, cmd.ProcessState, readLastLines(logPath))
+		if isInterrupted(cmd.ProcessState) {
+			p.err = &exitcode.Error{Code: exitcode.Interrupted, Quiet: true}
+		}
 		if !p.isKilled.Load() {
 			config.OnCrash(p.err)
 		}
 	}()
 	return p, nil
+}
+
+// isInterrupted reports whether SIGINT has killed a process. A running node handles that signal, so it came from a Ctrl-C between
+// the fork and the creation of the node's process group.
+func isInterrupted(state *os.ProcessState) bool {
+	if state == nil {
+		return false
+	}
+	status, ok := state.Sys().(syscall.WaitStatus)
+	return ok && status.Signal() == syscall.SIGINT
 }
 
 // readOutput reads the standard output until the process closes it.

@@ -17,6 +17,7 @@ import (
 	"cohort/cli/exitcode"
 	"cohort/cli/inprocess"
 	"cohort/cli/interruption"
+	"cohort/cli/localcluster"
 	"cohort/cli/node"
 	"cohort/cli/progress"
 	"cohort/cli/samplelog"
@@ -118,6 +119,9 @@ func (p *program) demo(c *cli.Context) error {
 	}
 	ctx, stop := interruption.UntilAbandoned(c.Context, p.Session)
 	defer stop()
+	if c.Bool("failover") {
+		localcluster.Prepare()
+	}
 	dir, remove, err := demoDir(c.String("data-dir"))
 	if err != nil {
 		return err
