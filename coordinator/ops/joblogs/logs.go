@@ -34,17 +34,17 @@ func (n *Node) Read(ctx context.Context, job string, from uint64, wait time.Dura
 	n.lines.Settle(settled)
 	cancel()
 	if n.Server.IsMovingLogs() {
-		return wire.LogsReply{}, unavailable("they are moving to the other coordinators")
+		return wire.LogsReply{}, unreadableLogsError("they are moving to the other coordinators")
 	}
 	entries, next, err := n.conn.ReadLog(ctx, job, from, maxPageLines, wait)
 	if err != nil {
-		return wire.LogsReply{}, unavailable(err.Error())
+		return wire.LogsReply{}, unreadableLogsError(err.Error())
 	}
 	return wire.LogsReply{Lines: logLinesOf(entries), Next: next}, nil
 }
 
-// unavailable returns an error after which clients retry.
-func unavailable(reason string) error {
+// unreadableLogsError returns an error after which clients retry.
+func unreadableLogsError(reason string) error {
 	return &wire.Error{Code: wire.CodeNoLeader, Message: "logs cannot be read now: " + reason}
 }
 

@@ -28,8 +28,8 @@ func newMember(t *testing.T, name string) *stream.Server {
 	return server
 }
 
-// cluster makes the servers follow the members until all their streams are ready.
-func cluster(t *testing.T, members map[string]string, servers ...*stream.Server) {
+// awaitStreams makes the servers follow the members until all their streams are ready.
+func awaitStreams(t *testing.T, members map[string]string, servers ...*stream.Server) {
 	t.Helper()
 	poll.UntilNoError(t, "the streams are ready", func() (err error) {
 		for _, server := range servers {
@@ -45,14 +45,14 @@ func TestRead_FailsUntilStandaloneLinesHaveMoved(t *testing.T) {
 		t.Skip("it waits for elections: make test-all runs it")
 	}
 	c1 := newMember(t, "c1")
-	cluster(t, map[string]string{"c1": ""}, c1)
+	awaitStreams(t, map[string]string{"c1": ""}, c1)
 	n := connectLeader(t, c1)
 	appendLines(t, n, "j/train/0", "alone")
 
 	c2 := newMember(t, "c2")
 	c3 := newMember(t, "c3")
 	members := map[string]string{"c2": c2.Route(), "c3": c3.Route()}
-	cluster(t, members, c2, c3)
+	awaitStreams(t, members, c2, c3)
 	members["c1"] = c1.Route()
 	if err := c1.Follow(t.Context(), members); err == nil {
 		t.Fatal("c1 is ready before the others have added its replicas")
@@ -67,7 +67,7 @@ func TestRead_FailsUntilStandaloneLinesHaveMoved(t *testing.T) {
 		t.Errorf("before the move, Read returns %+v and %v; want an error that clients retry", page, err)
 	}
 
-	cluster(t, members, c1, c2, c3)
+	awaitStreams(t, members, c1, c2, c3)
 	texts := readTexts(t, n, "j")
 	if !slices.Equal(texts, []string{"alone"}) {
 		t.Errorf("after the move, the log is %q", texts)
