@@ -13,7 +13,7 @@ import (
 
 // PreviousRelease is the commit that tests build as the previous release: the last commit before wire.FeatureLevel was
 // raised. A cluster can be downgraded to that release until the upgrade is finished.
-const PreviousRelease = "f994b94a7e4dcdb5965c6daea83a9d8b7e4c6039"
+const PreviousRelease = "94ea898f4afe3b2976e34223d4a33637ae08c59c"
 
 // ErrNoHistory indicates that a commit is missing from this clone of the repository.
 var ErrNoHistory = errors.New("the commit is missing from this clone, which may be shallow")
