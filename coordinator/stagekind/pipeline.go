@@ -44,7 +44,7 @@ var (
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
 			featurelevel.JoinedAnswers, featurelevel.TimeColumns, featurelevel.UniformSources, featurelevel.StoredRecords,
-			featurelevel.RepeatedExports, featurelevel.FullExports,
+			featurelevel.RepeatedExports, featurelevel.FullExports, featurelevel.RowsInRange,
 		},
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{
@@ -61,7 +61,7 @@ var (
 	_ = defineKind(Validate, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups, featurelevel.ChangingCourses, featurelevel.SharedItems,
-			featurelevel.UnusableRows,
+			featurelevel.UnusableRows, featurelevel.CutExports,
 		},
 		Reusable: true,
 		Inputs:   contents{"extraction": ContentExtraction, "accepted": ContentDataset, "reference": ContentProfile},

@@ -121,6 +121,9 @@ type Extraction struct {
 	// AddsUsableRows is true if most rows that this extraction has added to its predecessor became events. The drift check then
 	// tolerates the unusable rows of earlier runs. It requires feature level 29.
 	AddsUsableRows bool `json:"adds_usable_rows,omitempty"`
+	// UnusableByDay counts the rejected rows and the rows without a skill that have a date, by their day since 1970. A run with a
+	// relative time range needs these counts, because its extraction reads all rows. It requires feature level 30.
+	UnusableByDay map[int64]int64 `json:"unusable_by_day,omitempty"`
 }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a

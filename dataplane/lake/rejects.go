@@ -21,6 +21,7 @@ type Reject struct {
 	At     string `json:"at"`     // location of the row, such as "log.csv, row 17"
 	Column string `json:"column"` // empty if the error concerns the whole row
 	Reason string `json:"reason"`
+	Day    int64  `json:"day,omitempty"` // see Extraction.UnusableByDay; 0 if the row is not counted there
 }
 
 // Place returns the row and column of the error.

@@ -72,6 +72,8 @@ func checkParts(t testing.TB, in checkInput, all []history, parts int) *partChec
 	for _, h := range in.accepted {
 		c.partInput.BaselineEvents += int64(len(h))
 	}
+	c.in.BaselineEvents = c.partInput.BaselineEvents
+	c.partInput.CountsCopies = in.CountsCopies
 	for k := range parts {
 		c.checkPart(k)
 	}

@@ -19,6 +19,7 @@ type comparer struct {
 	sorted   []uint32                  // the low bits of the accepted keys, if a search has needed them
 	// The student's numbers of answers by skill: in the new dataset so far, and in the baseline and after it.
 	seen, continued skillTable
+	unmatched       map[copyKey]int // see countSurplus
 }
 
 // keptEvent is an event of the new dataset that is not quarantined.
@@ -32,6 +33,7 @@ func newComparer(s *summary, in PartInput) *comparer {
 	if in.Facts != nil {
 		s.assumes = assumptionOf(in.Facts.IsDated)
 	}
+	s.copies.isCounted = in.CountsCopies
 	return &comparer{summary: s, limits: s.baseline.limits, stride: uint64(in.BaselineEvents/maxRepeated + 1)}
 }
 
@@ -41,6 +43,9 @@ func (c *comparer) addStudent(accepted []dataplane.Event, s *checkedStudent) {
 	c.baseline.addStudent(&c.accepted, accepted, &c.skills)
 	c.findKept(s)
 	c.matchRepeated(s)
+	if c.copies.isCounted {
+		c.countCopies(s)
+	}
 	if len(c.kept) > 0 && c.increment.wants(s.hash) {
 		c.sampleNewAnswers(s)
 	}

@@ -84,9 +84,11 @@ func (g *gates) nulls() Gate {
 // countUnskilled returns the number of rows that were dropped for having no skill.
 func (in *Input) countUnskilled() (rows int64) {
 	for _, d := range in.Counts.Dropped {
-		if d.Reason == in.Columns.Skill+" is empty" {
+		if d.Reason == in.unskilledReason() {
 			rows += d.Rows
 		}
 	}
 	return rows
 }
+
+func (in *Input) unskilledReason() string { return in.Columns.Skill + " is empty" }

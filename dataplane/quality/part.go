@@ -15,6 +15,9 @@ type PartInput struct {
 	// HasBaseline is true if the part is compared with the last accepted dataset, which has BaselineEvents events.
 	HasBaseline    bool
 	BaselineEvents int64
+	// CountsCopies makes the check look for further copies of accepted events. It extends the summary, so it needs
+	// featurelevel.CutExports.
+	CountsCopies bool
 	// Facts is nil at first. The check then makes assumptions, and Check.Misjudged says whether they held.
 	Facts *Facts
 }

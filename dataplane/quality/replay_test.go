@@ -3,10 +3,12 @@ package quality_test
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"cohort/dataplane"
+	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/support/tiertest"
 )
@@ -82,5 +84,51 @@ func TestDrift_ReplaysRealLogs(t *testing.T) {
 				t.Errorf("want fractions of at least %g (inverted) and %g (renamed)", c.inverted, c.renamed)
 			}
 		})
+	}
+}
+
+// Real logs are replayed as full exports, also in forms that make retries look like copies.
+func TestDrift_FindsNoCutsOrCopiesInRealLogs(t *testing.T) {
+	if os.Getenv("COHORT_DRAWS") == "" {
+		t.Skip("rereads the whole log for each run: make soak includes it")
+	}
+	term, _ := mofacts(t)
+	for name, log := range map[string][]history{"algebra": algebra(t), "mofacts": term} {
+		for form, c := range map[string]struct {
+			log    []history
+			events int // for each answer
+		}{
+			"times":                {log, 1},
+			"dates":                {withDatesOnly(log), 1},
+			"dates and two skills": {withTwoSkills(withDatesOnly(log)), 2},
+		} {
+			for _, step := range []time.Duration{24 * time.Hour, time.Hour} {
+				t.Run(name+", "+form+", every "+step.String(), func(t *testing.T) {
+					var accepted []history
+					var runs, otherStops int
+					from, to := timeRange(log)
+					for at := from.Add(step); at.Add(-step).Before(to); at = at.Add(step) {
+						now := prefixes(c.log, until(log, at), c.events)
+						if countEvents(now) == countEvents(accepted) {
+							continue
+						}
+						in := against(accepted, at)
+						in.Export = quality.ExportSize{Before: countEvents(accepted) / int64(c.events), Now: countEvents(now) / int64(c.events)}
+						r, _ := checkAgainst(t, in, now)
+						for _, s := range r.Drift.Statistics {
+							if strings.Contains(s.Name, "full export") || strings.Contains(s.Name, "copy") {
+								t.Errorf("%s: got the finding %q, want none", at, s.Name)
+							}
+						}
+						if !r.OK {
+							otherStops++
+						}
+						accepted = now
+						runs++
+					}
+					t.Logf("%d runs, of which other tests stopped %d", runs, otherStops)
+				})
+			}
+		}
 	}
 }

@@ -21,12 +21,15 @@ type RowGrowth struct {
 	Unusable int64 // rows that are invalid or lack a skill
 }
 
-// MeasureRowGrowth returns the growth from one extraction to a later extraction.
-func MeasureRowGrowth(before, after *lake.Extraction) RowGrowth {
-	return RowGrowth{Usable: after.Kept - before.Kept, Unusable: countUnusable(after) - countUnusable(before)}
+// MeasureRowGrowth returns the growth from one extraction to a later extraction. It omits the unusable rows that are out of bounds.
+func MeasureRowGrowth(before, after *lake.Extraction, b Bounds) RowGrowth {
+	unusable := CountUnusable(after) - CountUnusable(before)
+	outside := b.CountUnusableOutside(after) - b.CountUnusableOutside(before)
+	return RowGrowth{Usable: after.Kept - before.Kept, Unusable: unusable - outside}
 }
 
-func countUnusable(e *lake.Extraction) int64 {
+// CountUnusable returns the number of an extraction's rows that are invalid or lack a skill.
+func CountUnusable(e *lake.Extraction) int64 {
 	rows := e.Rejected
 	for _, d := range e.Dropped {
 		if int(schema.FieldSkill) < len(e.Columns) && d.Reason == e.Columns[schema.FieldSkill]+" is empty" {

@@ -25,6 +25,7 @@ type summary struct {
 	assumes   assumption
 	repeated  repeatedAnswers
 	increment increment
+	copies    copyCounts
 }
 
 // assumption says how a comparison has treated the accepted times.
@@ -74,14 +75,17 @@ func (s *summary) merge(o *summary) {
 	s.baseline.merge(o.baseline, skills)
 	s.repeated.merge(&o.repeated)
 	s.increment.merge(&o.increment, skills)
+	s.copies.added += o.copies.added
+	s.copies.copied += o.copies.copied
 }
 
 // errSummary means that a summary is truncated, or was made by another release.
 var errSummary = errors.New("the summary of a part is invalid")
 
 // decodeSummary reverses PartCheck.Summary.
-func decodeSummary(l limits, data []byte) (*summary, error) {
+func decodeSummary(l limits, data []byte, hasCopies bool) (*summary, error) {
 	s := newSummary(l, 1)
+	s.copies.isCounted = hasCopies
 	c := coder{data: data, isReading: true}
 	s.transfer(&c)
 	if c.hasFailed || len(c.data) > 0 {
@@ -112,6 +116,9 @@ func (s *summary) transfer(c *coder) {
 		}
 		(*student).transfer(c)
 	})
+	if s.copies.isCounted {
+		transfer(c, &s.copies.added, &s.copies.copied)
+	}
 }
 
 func transferCounts(c *coder, counts map[int64]int64) {

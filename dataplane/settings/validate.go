@@ -22,6 +22,8 @@ type Validate struct {
 	// of a broken export: rewritten, inverted or constant outcomes, other skill IDs for known items, or other time units.
 	// It also stops if at least 200 rows are new, and the invalid rows and rows without a skill are over half of them, and over twice
 	// what `nulls` and `completeness` allow. A value of 0 for either key disables this sign. A run that adds mostly usable rows passes.
+	// A run also stops if at least 200, and over half, of the added events are further copies of accepted events. With `mode: full`,
+	// it stops if the same source has lost over a tenth of both its rows and its answers, or has lost 200 rows and ends earlier.
 	// A changed mix of skills or activity is only reported, with the population stability index (PSI) and the
 	// Kolmogorov-Smirnov test. `cohort job retry JOB --accept-drift` makes a stopped run's data the new baseline.
 	Drift bool `yaml:"drift" json:"drift"`

@@ -55,6 +55,7 @@ type Mapper struct {
 	event           dataplane.Event                     // event of the last row
 	isExcluded      bool                                // the job excludes the last row; see exclude
 	isSkillExcluded bool                                // a filter on the skill is the cause of isExcluded
+	isUnskilled     bool                                // the last row is dropped because it has no skill
 	skills          []string                            // skills of the last row
 	kinds           [schema.NumFields]literal.ByteKinds // kinds of bytes in the last row's raw values
 	markers         schema.Values                       // missing-value markers in the last row
@@ -194,6 +195,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	m.event = dataplane.Event{}
 	m.isExcluded = false
 	m.isSkillExcluded = false
+	m.isUnskilled = false
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil
@@ -221,7 +223,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		return e, "", fault
 	}
 	if m.bounds.Excludes(e.Time) {
-		return e, m.names[schema.FieldTime] + " is outside from and to", nil
+		return e, m.outsideReason(), nil
 	}
 	e.Elapsed, fault = m.elapsedOf(v[schema.FieldElapsed])
 	if fault != nil {
@@ -299,6 +301,7 @@ func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.
 	}
 	if dropReason == "" && len(m.skills) == 0 {
 		m.noteUnskilled()
+		m.isUnskilled = true
 		dropReason = m.names[schema.FieldSkill] + " is empty"
 	}
 	return dropReason, nil

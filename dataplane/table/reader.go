@@ -35,6 +35,9 @@ type Reader struct {
 	// Again is true if a source is being read a second time, to find out what has changed. Files that have changed are
 	// then read in their current state instead of causing an error.
 	Again bool
+	// DatesUnusable reads the times of invalid rows and of rows without a skill. Such a row is then dropped if it is out of bounds, and
+	// otherwise counted in Stats.UnusableByDay.
+	DatesUnusable bool
 
 	visit       func(*schema.Values) error // if set, receives each row, which is then not converted to events; see earlyReader
 	survey      survey
@@ -57,6 +60,15 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 	if r.Files != nil {
 		r.noteRow(v, dropReason == "" && fault == nil)
 	}
+	var day int64
+	if r.DatesUnusable && (r.isUnskilled || (fault != nil && !fault.Stops)) {
+		var isOutside bool
+		day, isOutside = r.dateUnusable(v)
+		if isOutside {
+			dropReason = r.outsideReason()
+			fault = nil
+		}
+	}
 	switch {
 	case r.scanErr != nil:
 		return r.scanErr
@@ -64,7 +76,7 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 		r.Stats.countDropped(fault.Column+" is a placeholder for an unknown date", at)
 		return nil
 	case fault != nil:
-		return r.reject(at(), fault, v)
+		return r.reject(lake.Reject{At: at(), Day: day}, fault, v)
 	case dropReason != "":
 		r.Stats.countDropped(dropReason, at)
 		return r.markExcluded(v)
@@ -94,7 +106,7 @@ func (r *Reader) emit(e *dataplane.Event, at func() string) error {
 // RejectMalformed rejects a row that could not be split into values.
 func (r *Reader) RejectMalformed(at string, fault *schema.Fault) error {
 	r.countRow()
-	return r.reject(at, fault, nil)
+	return r.reject(lake.Reject{At: at}, fault, nil)
 }
 
 // Tombstone is the reason reported for skipping a Kafka record without a value.
@@ -126,18 +138,20 @@ func (r *Reader) countRow() {
 }
 
 // reject handles a row that is not a valid event. It passes the row to r.Reject, or returns an *InputError if r.Reject
-// is nil or fault.Stops is set. v is nil if the row could not be split into values.
-func (r *Reader) reject(at string, fault *schema.Fault, v *schema.Values) error {
+// is nil or fault.Stops is set. row has the location and the day. v is nil if the row could not be split into values.
+func (r *Reader) reject(row lake.Reject, fault *schema.Fault, v *schema.Values) error {
 	stops := r.Reject == nil || fault.Stops
 	if stops || r.firstReject == nil {
-		err := &dataplane.InputError{File: at, Column: fault.Column, Text: r.explain(fault, v)}
+		err := &dataplane.InputError{File: row.At, Column: fault.Column, Text: r.explain(fault, v)}
 		if stops {
 			return err
 		}
 		r.firstReject = err
 	}
 	r.Stats.Rejected++
-	return r.Reject(lake.Reject{At: at, Column: fault.Column, Reason: fault.Text})
+	row.Column = fault.Column
+	row.Reason = fault.Text
+	return r.Reject(row)
 }
 
 // FirstReject returns the error for the first row that was passed to Reject, or nil. The error may show the value of a

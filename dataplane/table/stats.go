@@ -16,6 +16,8 @@ type Stats struct {
 	Dropped  []Drop `json:"dropped"`            // rows dropped by a rule, grouped by reason
 
 	Skipped []lake.SkippedFiles `json:"skipped,omitempty"` // whole files that were not read
+
+	UnusableByDay map[int64]int64 `json:"-"` // see lake.Extraction
 }
 
 // Drop counts rows that were left out for one reason.

@@ -76,6 +76,7 @@ func (x differenceFinder) describeNewReject(ctx context.Context, fault *dataplan
 	were := map[lake.Reject]bool{}
 	for _, hash := range x.c.recorded.Rejects {
 		err := lake.ReadRejects(ctx, x.c.env.Blobs, hash, func(j lake.Reject) error {
+			j.Day = 0 // extractions below feature level 30 lack it
 			were[j] = true
 			return nil
 		})
@@ -84,6 +85,7 @@ func (x differenceFinder) describeNewReject(ctx context.Context, fault *dataplan
 		}
 	}
 	for _, j := range x.rows.rejects {
+		j.Day = 0
 		if !were[j] {
 			fault.File = j.At
 			fault.Column = j.Column

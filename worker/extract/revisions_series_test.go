@@ -49,7 +49,9 @@ type revisedSeries struct {
 	*stageRunner
 	settings wire.ExtractSettings
 	broker   *kafkatest.Broker // nil for a lake
-	sent     int               // number of records
+	// windowStart is the start of a time range that moves with the run, in microseconds.
+	windowStart int64
+	sent        int // number of records
 
 	stored    *wire.StoredExtraction
 	validated string // the extraction
@@ -140,7 +142,10 @@ func (p *revisedSeries) runPipeline() error {
 	}
 	s := wire.ValidateSettings{Name: "school", Spec: settings.DefaultValidate(), Columns: p.settings.Columns}
 	inputs := map[string]string{"extraction": extracted.Outputs["extraction"], "accepted": p.accepted.Outputs["dataset"]}
-	r, err := allTasks().Run(p.t.Context(), p.env, p.assignment(stagekind.Validate, s, inputs))
+	s.From = p.windowStart
+	a := p.assignment(stagekind.Validate, s, inputs)
+	a.RepeatsExport = p.settings.Source.IsReadInFull()
+	r, err := allTasks().Run(p.t.Context(), p.env, a)
 	if err == nil {
 		p.validated = inputs["extraction"]
 		p.accepted = r

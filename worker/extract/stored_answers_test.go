@@ -187,7 +187,7 @@ func TestNewPipeline_InheritsOnlyAnswersThatFit(t *testing.T) {
 			p.settings.Name = "renamed"
 			p.settings.Source.AcceptGap = true
 			c.edit(p)
-			p.send(week(2))
+			p.send(edited(week(2), func(r *record) { r.Student += "b" })) // no student loses a history
 			r := p.extract()
 
 			inherits := c.difference == ""

@@ -2,6 +2,7 @@ package extract
 
 import (
 	"context"
+	"maps"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
@@ -17,9 +18,21 @@ func addsUsableRows(ctx context.Context, c *config, e *lake.Extraction) (bool, e
 	if err != nil {
 		return false, err
 	}
-	growth := quality.MeasureRowGrowth(base, e)
+	growth := quality.MeasureRowGrowth(base, e, quality.Bounds{})
 	if growth == (quality.RowGrowth{}) {
 		return base.AddsUsableRows, nil
 	}
 	return growth.Usable > max(growth.Unusable, 0), nil
+}
+
+// addDayCounts returns the sum of two values of lake.Extraction.UnusableByDay, and changes neither.
+func addDayCounts(earlier, added map[int64]int64) map[int64]int64 {
+	if earlier == nil {
+		return added
+	}
+	sum := maps.Clone(earlier)
+	for day, rows := range added {
+		sum[day] += rows
+	}
+	return sum
 }

@@ -3,6 +3,7 @@ package extract
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"cohort/dataplane/settings"
 )
@@ -47,6 +48,26 @@ func TestPipeline_StopsForDeadNightsUntilASoundOne(t *testing.T) {
 
 			export(night(8))
 			p.mustSucceed(p.runPipeline())
+		})
+	}
+}
+
+func TestPipeline_IgnoresUnusableRowsBeforeItsTimeRange(t *testing.T) {
+	t.Parallel()
+	from := time.Unix(termStart, 0).UTC().AddDate(0, 0, 5*7)
+	for name, setRange := range map[string]func(*revisedSeries){
+		"fixed":  func(p *revisedSeries) { p.settings.Source.From = from.Format(time.DateOnly) },
+		"moving": func(p *revisedSeries) { p.windowStart = from.UnixMicro() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newRevisedSeries(t, "lake", "")
+			setRange(p)
+			p.send(slices.Concat(edited(week(1), func(r *record) { r.Skill = "" }), week(5)))
+			p.mustSucceed(p.runPipeline())
+			p.send(edited(slices.Concat(week(2), week(3)), func(r *record) { r.Student = "" }))
+			p.mustSucceed(p.runPipeline())
+			p.send(edited(week(6), func(r *record) { r.Skill = "" }))
+			p.expectError(p.runPipeline(), "column skill is empty in 160 of 320 rows")
 		})
 	}
 }

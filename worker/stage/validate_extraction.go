@@ -9,6 +9,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
+	"cohort/dataplane/table/schema"
 	"cohort/worker/loss"
 )
 
@@ -23,11 +24,13 @@ func refuseUnacceptedGap(e *lake.Extraction) error {
 }
 
 // compareWithValidated sets the fields of in that a dataset does not show: the answers that have gained a skill, or that were
-// withdrawn, and the growth of the rows since the last validated extraction.
+// withdrawn, and the change of the rows since the last validated extraction.
 func (v *validation) compareWithValidated(ctx context.Context, in *quality.Input) error {
 	e := v.extraction
-	checksRows := v.a.Stage.CodeLevel() >= featurelevel.UnusableRows && !e.AddsUsableRows
-	if (e.AddedSkills == nil && e.Omitted.Withdrawn == 0 && !checksRows) || !lake.ValidHash(v.a.Previous) {
+	level := v.a.Stage.CodeLevel()
+	checksRows := level >= featurelevel.UnusableRows && !e.AddsUsableRows
+	checksCuts := level >= featurelevel.CutExports
+	if (e.AddedSkills == nil && e.Omitted.Withdrawn == 0 && !checksRows && !checksCuts) || !lake.ValidHash(v.a.Previous) {
 		return nil
 	}
 	previous, err := lake.ReadExtraction(ctx, v.env.Blobs, v.a.Previous)
@@ -37,8 +40,12 @@ func (v *validation) compareWithValidated(ctx context.Context, in *quality.Input
 	if err != nil {
 		return err
 	}
+	in.CountsCopies = checksCuts && tellsAnswersApartAlike(previous, e)
+	if checksCuts && v.a.RepeatsExport {
+		in.Export = quality.ExportSize{Before: previous.Rows, Now: e.Rows}
+	}
 	if checksRows {
-		in.NewRows = quality.MeasureRowGrowth(previous, e)
+		in.NewRows = quality.MeasureRowGrowth(previous, e, v.bounds)
 	}
 	in.Withdrawn = e.Omitted.Withdrawn - previous.Omitted.Withdrawn
 	if e.AddedSkills == nil {
@@ -49,4 +56,18 @@ func (v *validation) compareWithValidated(ctx context.Context, in *quality.Input
 		in.AddedSkills.Answers -= previous.AddedSkills.Answers
 	}
 	return nil
+}
+
+// tellsAnswersApartAlike reports whether two extractions have the same filters and the same columns for an answer's identity. With
+// coarse times, an edit of these settings rightly adds retries that look like copies.
+func tellsAnswersApartAlike(a, b *lake.Extraction) bool {
+	column := func(e *lake.Extraction, f schema.Field) string {
+		if int(f) < len(e.Columns) {
+			return e.Columns[f]
+		}
+		return ""
+	}
+	hasSameID := column(a, schema.FieldID) == column(b, schema.FieldID)
+	hasSameOrder := column(a, schema.FieldOrder) == column(b, schema.FieldOrder)
+	return hasSameID && hasSameOrder && a.FilterDigest == b.FilterDigest
 }

@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/settings"
 )
 
 // acceptDrift retries a job whose data has failed a gate, and removes the inputs that its validation takes from the
@@ -47,6 +48,35 @@ func (t *tx) keepsBaseline(s *wire.Stage) bool {
 func checksDrift(validate *wire.Stage) bool {
 	var set wire.ValidateSettings
 	return json.Unmarshal(validate.Settings, &set) == nil && set.Spec.Drift
+}
+
+// repeatsExport returns the value of wire.Assignment.RepeatsExport. Another source, such as a sample, may have any size.
+func (v *View) repeatsExport(s *wire.Stage) bool {
+	if s.Kind != stagekind.Validate || v.Level() < featurelevel.CutExports {
+		return false
+	}
+	baseline := v.latestResult(s.Line)
+	if baseline == nil {
+		return false
+	}
+	export := v.fullExportOf(s.Job)
+	return export != (fullExport{}) && export == v.fullExportOf(baseline.Job)
+}
+
+// fullExport identifies the rows of a source that is read in full. It omits a database's URL, which changes with its credentials.
+type fullExport struct {
+	lake         settings.Lake
+	table, query string
+}
+
+// fullExportOf returns the zero value unless a job exists and has mode: full.
+func (v *View) fullExportOf(job string) fullExport {
+	var set wire.ExtractSettings
+	extract, ok := v.Stage(nil, job, extractStage)
+	if !ok || json.Unmarshal(extract.Settings, &set) != nil || !set.Source.IsReadInFull() {
+		return fullExport{}
+	}
+	return fullExport{lake: set.Source.Lake, table: set.Source.Postgres.Table, query: set.Source.Postgres.Query}
 }
 
 // acceptedInput is the input through which a validation reads the last accepted dataset.

@@ -69,3 +69,44 @@ func TestValidate_KeepsTheBaselineThroughAOneOffRunWithoutTheCheck(t *testing.T)
 		})
 	}
 }
+
+func TestValidate_ComparesTheSizeOfTheSameFullExportOnly(t *testing.T) {
+	lake := func(url, mode string) settings.Source {
+		return settings.Source{Kind: "lake", Lake: settings.Lake{URL: url, Mode: mode}}
+	}
+	table := func(url, name string) settings.Source {
+		return settings.Source{Kind: "postgres", Postgres: settings.Postgres{URL: url, Table: name, Mode: settings.PostgresFull}}
+	}
+	export := lake("/export", settings.LakeFull)
+	for name, c := range map[string]struct {
+		first, second settings.Source
+		want          bool
+	}{
+		"same export":         {export, export, true},
+		"sample":              {export, lake("/sample", settings.LakeFull), false},
+		"switch to full mode": {lake("/export", ""), export, false},
+		"incremental":         {lake("/export", ""), lake("/export", ""), false},
+		"new credentials":     {table("env:OLD", "answers"), table("env:NEW", "answers"), true},
+		"other table":         {table("env:OLD", "answers"), table("env:OLD", "sample"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLogAt(t, wire.FeatureLevel)
+			l.node("a", "s-a", 1)
+			extract := func(job string, source settings.Source) {
+				stages := []wire.Stage{batch("extract"), batch("validate", "extract")}
+				stages[0].Settings = settingsOf(t, wire.ExtractSettings{Source: source})
+				stages[1].Kind = stagekind.Validate
+				stages[1].Line = "validate/p"
+				l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: job, Name: "p"}, Stages: stages})
+				l.report(job, "extract", wire.TaskResult{})
+			}
+			extract("first", c.first)
+			l.report("first", "validate", wire.TaskResult{Outputs: map[string]string{"profile": hashOf("first")}})
+			extract("second", c.second)
+			l.place(false, on("second/validate/0", "a"))
+			if got := l.s.Read().Assignments(nil, "a", "s-a")[0].RepeatsExport; got != c.want {
+				t.Errorf("RepeatsExport = %t, want %t", got, c.want)
+			}
+		})
+	}
+}

@@ -51,7 +51,7 @@ func (p *planner) planTrainingSkip(validate *wire.Stage, stages []wire.Stage) {
 		stored = append(stored, &s)
 	}
 	last := p.v.findRepeatedRun(p.name, validate.TrainingSkip, stored)
-	if last == nil || p.v.explainSameData(last, p.outputs[validate.Name]["dataset"]) == "" {
+	if last == nil || !p.v.wasTrainedOn(last, p.outputs[validate.Name]["dataset"]) {
 		return
 	}
 	p.adopted = map[string]*wire.Stage{}

@@ -30,7 +30,10 @@ func (t *tx) decideTraining(s *wire.Stage) {
 	reason := ""
 	last := v.findRepeatedRun(j.Name, s.TrainingSkip, t.stages(j.ID))
 	if last != nil && mayAdopt(j, t.job(last.Job)) {
-		reason = cmp.Or(v.explainSameData(last, s.Outputs["dataset"]), explainWaiting(s.TrainingSkip, last.TrainingSkip.Trained, current))
+		reason = explainWaiting(s.TrainingSkip, last.TrainingSkip.Trained, current)
+		if v.wasTrainedOn(last, s.Outputs["dataset"]) {
+			reason = v.explainSameData(last, s)
+		}
 	}
 	if reason == "" {
 		t.setTrainingSkip(s, func(rule *wire.TrainingSkip) { rule.Trained = current })

@@ -2,11 +2,13 @@ package state
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // skippingStage returns the stage that decides whether a job trains, or nil if the job has none.
@@ -92,14 +94,36 @@ func (v *View) productionOf(model string) int {
 	return 0
 }
 
-// explainSameData returns the reason to skip a training run if an earlier run's model was trained on the same dataset, and
-// otherwise "". validate is the earlier run's validate stage.
-func (v *View) explainSameData(validate *wire.Stage, dataset string) string {
+// wasTrainedOn reports whether an earlier run's model was trained on a dataset. validate is that run's validate stage.
+func (v *View) wasTrainedOn(validate *wire.Stage, dataset string) bool {
 	shard, _ := v.Stage(nil, validate.Job, shardStage)
-	if shard.Resolved["dataset"] != dataset {
-		return ""
+	return shard.Resolved["dataset"] == dataset
+}
+
+// explainSameData returns the reason why a run with the last run's dataset skips its training. The arguments are their validate stages.
+func (v *View) explainSameData(last, current *wire.Stage) string {
+	trained := last.TrainingSkip.Trained.Job
+	if v.Level() < featurelevel.RowsInRange {
+		return "no new answers since " + trained
 	}
-	return "no new answers since " + validate.TrainingSkip.Trained.Job
+	before, isKnown := unusableRowsOf(last)
+	now, _ := unusableRowsOf(current)
+	switch {
+	case !isKnown || now <= before:
+		return "no new answers since " + trained
+	case now == before+1:
+		return "1 new row is unusable (invalid or without a skill), so the answers are those of " + trained
+	}
+	return fmt.Sprintf("%d new rows are unusable (invalid or without a skill), so the answers are those of %s", now-before, trained)
+}
+
+// unusableRowsOf returns the number of invalid rows and rows without a skill in a validation's result, if it has that count.
+func unusableRowsOf(validate *wire.Stage) (rows int64, isKnown bool) {
+	var result struct{ Validation struct{ Unusable *int64 } }
+	if json.Unmarshal(validate.Result, &result) != nil || result.Validation.Unusable == nil {
+		return 0, false
+	}
+	return *result.Validation.Unusable, true
 }
 
 // explainWaiting returns the reason why a run waits for more answers, or "" if it trains. A run does not wait if answers
