@@ -228,13 +228,16 @@ func (s *site) model(api *client.Client, version int) *replayed {
 		s.t.Fatal(err)
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	p, _, err := checkpoint.ReadWeights(rc)
+	p, info, err := checkpoint.ReadWeights(rc)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	made, err := infer.New(p, m.Window, "")
+	made, err := infer.New(info.ServedWeights(p), m.Window, "")
 	if err != nil {
 		s.t.Fatal(err)
+	}
+	if info.CarriesStates {
+		made = made.CarryingState()
 	}
 	r := &replayed{Model: made, lane: made.NewLane(), ids: map[string]int{}}
 	for id, name := range m.Skills {

@@ -215,10 +215,10 @@ func TestInteropExport_LoadsInONNXRuntimeAndSafetensors(t *testing.T) {
 		cohort(t, "", nil, "model", "export", "dkt", "--format", format, "--file", files[format], "--addr", gateway).expect(t, 0, "")
 	}
 	in := ragged(len(m.Skills), m.Window)
-	// Add a history that spans several windows. The replica uses only the last window, as training does.
+	// Add a history that spans several windows. The replica carries its state through all of them.
 	long := ragged(len(m.Skills), 3*m.Window+5)[4]
 	asked, windows := slices.Concat(in, [][]int{long}), ragged(len(m.Skills), m.Window)
-	windows = append(windows, slices.Clone(long[3*m.Window:]))
+	windows = append(windows, slices.Clone(long))
 	for _, w := range windows { // convert each answer from the API's encoding, 2·skill + correct, to the export's, skill + skills·correct
 		for k, code := range w {
 			w[k] = code/2 + len(m.Skills)*(code%2)

@@ -96,7 +96,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.MasteryEvidence,
-			featurelevel.UnmetTargets, featurelevel.LastingMemory, featurelevel.ScaledLength,
+			featurelevel.UnmetTargets, featurelevel.LastingMemory, featurelevel.ScaledLength, featurelevel.LastingDKT,
 		},
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},

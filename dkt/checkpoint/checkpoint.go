@@ -26,9 +26,12 @@ func versionOf(s kernels.Shape) string {
 	return "1"
 }
 
-// weightsVersionOf is like versionOf for a weights file. It is 3 or 4 if older releases would ignore metadata that changes
+// weightsVersionOf is like versionOf for a weights file. It is 3 or more if older releases would ignore metadata that changes
 // the predictions.
 func weightsVersionOf(m Model) string {
+	if m.hasRowAnswers() || (m.CarriesStates && m.Shape.Architecture == "") {
+		return "5"
+	}
 	if m.CarriesStates || m.DefaultForgetting != nil {
 		return "4"
 	}
@@ -40,7 +43,7 @@ func weightsVersionOf(m Model) string {
 
 // newestVersion is the highest format version that this binary reads. A new architecture needs a new version too, or
 // older releases would call its files corrupt.
-const newestVersion = 4
+const newestVersion = 5
 
 // checkFormat checks that a file's metadata names the wanted format, in a version that this binary reads.
 func checkFormat(meta map[string]string, want string) error {
@@ -187,7 +190,12 @@ type Model struct {
 	// UntrainedSkills lists, in ascending order, the ids of a rekt model's skills that have no training answers. They are
 	// served with the mean of the trained embeddings.
 	UntrainedSkills []int32 `json:"untrained_skills,omitempty"`
-	// CarriesStates is set if a rekt model trims a full memory instead of resetting it. See rekt.Lane.Trim.
+	// InputAnswers counts the training answers of each skill's input rows in a dkt model: the wrong answers by skill id, and then the
+	// correct answers. OutputAnswers counts the predicted answers by skill id. A row without answers is served with the weighted
+	// mean of its peers. Both are nil if all rows have answers.
+	InputAnswers  []int64 `json:"input_answers,omitempty"`
+	OutputAnswers []int64 `json:"output_answers,omitempty"`
+	// CarriesStates is set if a model never resets a student's state. A rekt model then trims a full memory; see rekt.Lane.Trim.
 	CarriesStates bool `json:"carries_states,omitempty"`
 	// DefaultForgetting is nil if a rekt model uses its forgetting weights even for unsupported pauses.
 	DefaultForgetting *kernels.DefaultForgetting `json:"default_forgetting,omitempty"`
@@ -245,6 +253,9 @@ func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
 	}
 	if !m.hasValidUntrainedSkills() {
 		return nil, m, fmt.Errorf("%w: the list of untrained skills does not fit the model", ErrCorrupt)
+	}
+	if !m.hasValidRowAnswers() {
+		return nil, m, fmt.Errorf("%w: the counts of training answers do not fit the model", ErrCorrupt)
 	}
 	if !m.hasValidDefaultForgetting() {
 		return nil, m, fmt.Errorf("%w: the default forgetting does not fit the model", ErrCorrupt)

@@ -1,12 +1,14 @@
 // Package infer runs inference with a trained model, either on whole sequences or incrementally
 // from a student's saved state. As in training, windows start at multiples of the window length, so
-// a prediction depends only on the answers in one window. Both modes produce bit-identical results,
-// regardless of what else is computed concurrently.
+// a prediction depends only on the answers in one window, unless the model is a result of
+// Model.CarryingState. Both modes produce bit-identical results, regardless of what else is computed
+// concurrently.
 package infer
 
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"cohort/dkt/input"
 	"cohort/kernels"
@@ -21,6 +23,7 @@ type Model struct {
 	p      *cpu.Predictor
 	skills int
 	window int
+	kept   int            // maximum number of answers that a State stores
 	levels int            // number of item levels; 1 if the model does not use them
 	inputs *input.Mapping // nil if the only inputs are skill and correctness
 	asks   []int32        // question id of each skill (see the method ask), for predictions without a known item
@@ -46,13 +49,26 @@ func NewWithInputs(p *kernels.Params, window int, path cpu.Path, m *input.Mappin
 		return nil, err
 	}
 	made := &Model{
-		p: predictor, skills: p.Shape.Skills, window: window, levels: max(p.Shape.Levels, 1), inputs: m,
+		p: predictor, skills: p.Shape.Skills, window: window, kept: window, levels: max(p.Shape.Levels, 1), inputs: m,
 		asks: make([]int32, p.Shape.Skills),
 	}
 	for skill := range made.asks {
 		made.asks[skill] = made.ask(made.CodeOf(skill, false, "", 0))
 	}
 	return made, nil
+}
+
+// carriedAnswers is the number of answers that a State stores if its window never ends. A request that reaches further back
+// replays the whole history. The student API returns the predictions of this many answers with a student's progress.
+const carriedAnswers = 1000
+
+// CarryingState returns a model with the same weights that never resets a student's state. Its only window is the whole history.
+// Serve a model in this way if its metadata sets checkpoint.Model.CarriesStates.
+func (m *Model) CarryingState() *Model {
+	carrying := *m
+	carrying.window = math.MaxInt
+	carrying.kept = carriedAnswers
+	return &carrying
 }
 
 // Skills returns the number of skills.

@@ -7,7 +7,7 @@ import (
 	"cohort/kernels/cpu"
 )
 
-// Remembered is the number of predictions that a State keeps in addition to those of its current window. See
+// Remembered is the number of predictions that a State keeps in addition to those of its stored answers. See
 // State.Predicted.
 const Remembered = 100
 
@@ -15,35 +15,35 @@ const Remembered = 100
 // that ends there. A State is immutable.
 type State struct {
 	Position uint64
-	codes    []int32   // the current window's answers
+	codes    []int32   // the current window's latest answers, at most Model.kept
 	before   []float64 // P(correct) predicted for each recent answer, or -1; may cover more answers than codes
 	cell     []float32 // the model's h and c; nil if the window has no answer on a known skill
 }
 
 // StateBytes returns the approximate maximum size of a State in bytes.
-func (m *Model) StateBytes() int { return 256 + 12*m.window + 8*Remembered + 4*m.p.StateLen() }
+func (m *Model) StateBytes() int { return 256 + 12*m.kept + 8*Remembered + 4*m.p.StateLen() }
 
 // Bytes returns the approximate size of the state in bytes.
 func (s *State) Bytes() int { return 128 + 4*cap(s.codes) + 8*cap(s.before) + 4*cap(s.cell) }
 
-// windowStart returns the position where the state's window begins.
-func (s *State) windowStart() uint64 { return s.Position - uint64(len(s.codes)) }
+// firstStored returns the position of the first answer that the state stores.
+func (s *State) firstStored() uint64 { return s.Position - uint64(len(s.codes)) }
 
 // continues reports whether a request can resume from the state. codes holds the request's answers, and from is the
-// position of the first. The answers must start within the state's window, extend at least to s.Position, and match the
+// position of the first. The answers must start within the stored answers, extend at least to s.Position, and match the
 // state's answers where the two overlap.
 func (s *State) continues(from uint64, codes []int32) bool {
-	if s == nil || from < s.windowStart() || from > s.Position || from+uint64(len(codes)) < s.Position {
+	if s == nil || from < s.firstStored() || from > s.Position || from+uint64(len(codes)) < s.Position {
 		return false
 	}
-	had := s.codes[from-s.windowStart():]
+	had := s.codes[from-s.firstStored():]
 	return slices.Equal(had, codes[:len(had)])
 }
 
 // Predicted returns the P(correct) that was predicted for each answer, starting at the given position, with -1 where
 // there was no prediction. The caller must not modify the result. ok is false if the state does not go back that far. A
-// state holds the predictions for its window, and up to Remembered earlier predictions if they were computed for it or
-// for a state that it resumed from.
+// state holds the predictions for its stored answers, and up to Remembered earlier predictions if they were computed for it
+// or for a state that it resumed from.
 func (s *State) Predicted(from uint64) (before []float64, ok bool) {
 	if from > s.Position || s.Position-from > uint64(len(s.before)) {
 		return nil, false
@@ -216,6 +216,9 @@ func (s *Step) Result() (st *State, p []float32, before []float64, err error) {
 		}
 	}
 	w := s.window
+	if excess := len(w.codes) - s.m.kept; excess > 0 {
+		w.codes = slices.Clone(w.codes[excess:]) // copy, so that the state does not retain the whole history
+	}
 	st = &State{Position: s.end, codes: w.codes, cell: w.cell}
 	kept := len(w.codes) + Remembered
 	own := s.before[max(0, len(s.before)-kept):]

@@ -57,7 +57,11 @@ func modelNodes(s kernels.Shape) []message {
 		nodeProto("Sigmoid", []string{"logits"}, []string{"probabilities"}))
 }
 
-func writeDKT(file *message, _ map[string]any, p *kernels.Params, _ checkpoint.Model, _ int) error {
-	file.addBytes(7, dktGraph(p))
+// writeDKT implements graphWriter. The graph never resets its state, so the metadata says whether a caller must cut histories.
+func writeDKT(file *message, own map[string]any, p *kernels.Params, m checkpoint.Model, _ int) error {
+	if m.CarriesStates {
+		own["carries_states"] = true
+	}
+	file.addBytes(7, dktGraph(m.ServedWeights(p)))
 	return nil
 }

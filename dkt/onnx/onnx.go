@@ -48,7 +48,8 @@ func Write(w io.Writer, p *kernels.Params, skills []string, meta map[string]stri
 // same bytes.
 //
 // meta is stored in the file's metadata. The key "skills" is reserved, and so are "items" and "memory" for rekt. They
-// hold, as JSON, the model's skill and item names and the number of answers that it remembers.
+// hold, as JSON, the model's skill and item names and the number of answers that it remembers. A dkt model with
+// m.CarriesStates also reserves "carries_states".
 func WriteModel(w io.Writer, p *kernels.Params, m checkpoint.Model, window int, meta map[string]string) error {
 	if err := checkModel(p, m); err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/dkt/checkpoint"
 	"cohort/dkt/onnx"
 	"cohort/kernels"
 )
@@ -77,5 +78,25 @@ func TestWrite_RejectsUnsupportedModels(t *testing.T) {
 		if err := write(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v", want, err)
 		}
+	}
+}
+
+func TestExport_AppliesTheServingRulesOfDKT(t *testing.T) {
+	t.Parallel()
+	p := kernels.InitParams(kernels.Shape{Skills: 3, Embed: 4, Hidden: 5, Layers: 1}, 3)
+	m := checkpoint.Model{
+		Skills: skills(3), CarriesStates: true, InputAnswers: []int64{2, 0, 7, 5, 0, 1}, OutputAnswers: []int64{7, 0, 8},
+	}
+	var file bytes.Buffer
+	if err := onnx.WriteModel(&file, p, m, 10, nil); err != nil {
+		t.Fatal(err)
+	}
+	in := histories(p.Shape, 50)
+	agree(t, ask(t, file.Bytes(), in), native(t, m.ServedWeights(p), in))
+	if got := metadata(t, file.Bytes())["carries_states"]; got != "true" {
+		t.Errorf("carries_states = %q, want true", got)
+	}
+	if got, ok := metadata(t, export(t, p))["carries_states"]; ok {
+		t.Errorf("without the rule, carries_states = %q, want no such key", got)
 	}
 }

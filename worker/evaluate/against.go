@@ -118,6 +118,7 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 	}
 	defer e.Close() //nolint:errcheck // the engine has no unsaved state
 	defer func() { c.dataset = nil }()
+	served := m.ServedWeights(p)
 	rest := z
 	left := len(z)
 	for students := range c.data.Tested.Chunks(translationBatchSize) {
@@ -125,7 +126,7 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 		if err != nil {
 			return err
 		}
-		found, err := correctedLogits(e, p, t.set, train.CorrectionsOf(m, t.names, t.items))
+		found, err := correctedLogits(e, served, t.set, train.CorrectionsOf(m, t.names, t.items))
 		if err != nil {
 			return err
 		}

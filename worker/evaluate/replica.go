@@ -10,7 +10,8 @@ import (
 	"cohort/worker/train"
 )
 
-// needsReplica reports whether a training engine would predict the test answers differently from a serving replica.
+// needsReplica reports whether a training engine would predict the test answers differently from a serving replica. A dkt
+// model is always tested in its training windows, even if a replica carries its state.
 func (c *comparison) needsReplica(m checkpoint.Model) bool {
 	return c.data.ByTime() || m.CorrectsStudents || len(m.UntrainedSkills) > 0
 }

@@ -68,17 +68,3 @@ func TestEvaluate_WeakModelNamesTheChangedSettings(t *testing.T) {
 		t.Errorf("got %q with AUC %.3f (logistic %.3f), want train.lr", got.ChangedSettings, got.Test.AUC, got.Baselines["logistic"].AUC)
 	}
 }
-
-func TestEvaluate_NamesTheSkillsThatDKTWasNotTrainedOn(t *testing.T) {
-	t.Parallel()
-	events := timedLog(30, byAbility)
-	for k := 0; k < len(events); k += 40 { // each student begins with a skill that nobody else practises
-		events[k].Skill = fmt.Sprint("own-", k)
-	}
-	for model, want := range map[string]bool{"{embed: 8, hidden: 8}": true, "{kind: rekt}": false} {
-		warnings := strings.Join(evaluateLog(t, events, "model: "+model+"\n").Warnings, "\n")
-		if got := strings.Contains(warnings, `skills ("own-`); got != want {
-			t.Errorf("model %s: warnings = %q, want them to name skills: %t", model, warnings, want)
-		}
-	}
-}

@@ -36,7 +36,7 @@ type Description struct {
 	// CorrectsStudents means that new models of the kind are served with checkpoint.Model.CorrectsStudents.
 	CorrectsStudents bool
 	// Windows returns the number of consecutive windows, of the given length, across which the model keeps its state in
-	// validation, testing and serving. A nil function means one window.
+	// validation and testing, and in serving without checkpoint.Model.CarriesStates. A nil function means one window.
 	Windows func(window int) int
 	// ThreadBytes estimates the scratch memory of a Reader, or of a thread of an Engine, for sequences of at most the given
 	// number of answers. A nil function means a negligible amount.

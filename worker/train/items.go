@@ -16,11 +16,11 @@ func (c *Corpus) describeItems(trained *packed.Histories) {
 	c.Items = sequence.FrequentItems(answers, c.ItemNames)
 	c.itemNumbers = sequence.NumberItems(c.ItemNames, c.Items)
 	c.varied = c.variedSkills(trained)
-	c.untrained = c.FindUntrainedSkills()
+	c.untrained = c.findUntrainedSkills()
 }
 
-// FindUntrainedSkills returns, in ascending order, the skills that no training student has practised.
-func (c *Corpus) FindUntrainedSkills() (untrained []int32) {
+// findUntrainedSkills returns, in ascending order, the skills that no training student has practised.
+func (c *Corpus) findUntrainedSkills() (untrained []int32) {
 	isAnswered := make([]bool, len(c.Skills))
 	missing := len(c.Skills)
 	for _, h := range c.trained.All() {

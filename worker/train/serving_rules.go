@@ -1,18 +1,52 @@
 package train
 
 import (
+	"slices"
+
 	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
+	"cohort/dkt/sequence"
+	"cohort/kernels"
 	"cohort/worker/model/kinds"
 )
 
-// servingRules returns a checkpoint.Model with only the fields that change how predictions follow from the weights. The
-// result is empty unless both the model kind and the version of the stage support student corrections. It omits
-// DefaultForgetting, which a training engine cannot apply; see describePauses.
+// servingRules returns a checkpoint.Model with only the fields that change how predictions follow from the weights. They
+// depend on the model kind and on the version of the stage. The result omits DefaultForgetting, which a training engine
+// cannot apply; see describePauses.
 func (j *Job) servingRules() checkpoint.Model {
-	kind, ok := kinds.Find(j.config.Shape.Architecture)
+	shape := j.config.Shape
+	if shape.Architecture == "" && j.level >= featurelevel.LastingDKT {
+		inputs, outputs := countRowAnswers(j.data.Parts[sequence.Train], shape)
+		return checkpoint.Model{CarriesStates: true, InputAnswers: inputs, OutputAnswers: outputs}
+	}
+	kind, ok := kinds.Find(shape.Architecture)
 	if !ok || !kind.Describe().CorrectsStudents || j.level < featurelevel.StudentCorrections {
 		return checkpoint.Model{}
 	}
 	return checkpoint.Model{CorrectsStudents: true, UntrainedSkills: j.data.untrained, CarriesStates: j.level >= featurelevel.LastingMemory}
+}
+
+// countRowAnswers returns checkpoint.Model.InputAnswers and OutputAnswers for the training sequences of a dkt model. It counts
+// only the answers that give a row a gradient: an input must precede a predicted answer of its sequence.
+func countRowAnswers(set *sequence.Set, shape kernels.Shape) (inputs, outputs []int64) {
+	inputs = make([]int64, 2*shape.Skills)
+	outputs = make([]int64, shape.Skills)
+	for _, q := range set.All() {
+		hasGradient := false
+		for step, right := range slices.Backward(q.Right) {
+			if right != kernels.Unasked {
+				row, _ := shape.HeadParts(q.Ask[step])
+				outputs[row]++
+				hasGradient = true
+			}
+			if hasGradient {
+				row, _ := shape.EmbedParts(q.In[step])
+				inputs[row]++
+			}
+		}
+	}
+	if !slices.Contains(inputs, 0) && !slices.Contains(outputs, 0) {
+		return nil, nil
+	}
+	return inputs, outputs
 }

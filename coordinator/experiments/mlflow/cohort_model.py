@@ -19,7 +19,7 @@ class Model:
         self.session = onnxruntime.InferenceSession(path)
         about = self.session.get_modelmeta().custom_metadata_map
         self.skills = json.loads(about["skills"])
-        self.window = int(about["window"])
+        self.window = None if "carries_states" in about else int(about["window"])
         self.numbers = {name: k for k, name in enumerate(self.skills)}
         self.reads_names = any(i.name == "correct" for i in self.session.get_inputs() + self.session.get_overridable_initializers())
 
@@ -70,8 +70,9 @@ class Model:
         return p
 
     def after_numbers(self, rows):
-        """Asks a model of kind dkt, which begins anew after each window and passes over unknown skills. NaN: all of them were."""
-        rows = rows.iloc[(len(rows) - 1) // self.window * self.window :]
+        """Asks a model of kind dkt, which ignores unknown skills. The result is NaN if all skills are unknown."""
+        if self.window:  # the version resets its state after each window
+            rows = rows.iloc[(len(rows) - 1) // self.window * self.window :]
         pairs = zip(names(rows["skill"]), rows["correct"].to_numpy("int64"))
         codes = [self.numbers[skill] + len(self.skills) * right for skill, right in pairs if skill in self.numbers]
         if not codes:

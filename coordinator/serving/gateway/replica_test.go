@@ -34,7 +34,14 @@ const knownSkills = 20
 func realShapes() map[string]kernels.Shape {
 	clocks := rekt.NewShape(knownSkills, 10, 32)
 	clocks.Clocks = rekt.TwoClocks
-	return map[string]kernels.Shape{"dkt": {Skills: knownSkills, Embed: 3, Hidden: 8, Layers: 1}, "rekt": clocks}
+	return map[string]kernels.Shape{
+		"dkt": {Skills: knownSkills, Embed: 3, Hidden: 8, Layers: 1}, "carrying dkt": carryingShape(), "rekt": clocks,
+	}
+}
+
+// carryingShape returns the shape for which storeModel stores a dkt model that carries its state.
+func carryingShape() kernels.Shape {
+	return kernels.Shape{Skills: knownSkills, Embed: 4, Hidden: 8, Layers: 1}
 }
 
 // must returns v, and panics if err is not nil.
@@ -52,7 +59,7 @@ func storeModel(t *testing.T, blobs lake.Blobs, s kernels.Shape) wire.Stage {
 	for k := range p.Data {
 		p.Data[k] += 0.3 * (draw.Float32() - 0.5)
 	}
-	var about checkpoint.Model
+	about := checkpoint.Model{CarriesStates: s == carryingShape()}
 	for k := range s.Skills {
 		about.Skills = append(about.Skills, fmt.Sprint(k))
 	}

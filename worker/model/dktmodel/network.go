@@ -32,9 +32,12 @@ func (Kind) OpenNetwork(from model.Stored) (model.Network, error) {
 	if from.Shape != input.Vocabulary(len(from.Info.Skills), from.Info.Inputs).Shape(from.Shape) {
 		return nil, fmt.Errorf("the model's weights have shape %+v, which does not match its skills and inputs", from.Shape)
 	}
-	m, err := infer.NewWithInputs(from.Params, from.Window, from.Path, mapping)
+	m, err := infer.NewWithInputs(from.Info.ServedWeights(from.Params), from.Window, from.Path, mapping)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the caller names the model
+	}
+	if from.Info.CarriesStates {
+		m = m.CarryingState()
 	}
 	n := &network{m: m, names: slices.Sorted(maps.Keys(from.Items))}
 	n.items = value.NewVocabulary(n.names)
