@@ -97,14 +97,21 @@ func (n *Node) deployedVersions() (all []*wire.ModelVersion) {
 	return all
 }
 
-// deployments returns the routes and replicas of each deployment for the gateway. The default model comes first.
+// deployments returns the routes and replicas of each deployment for the gateway, in order of precedence. It includes a
+// stopped default model.
 func (n *Node) deployments() []gateway.Deployed {
 	v := n.core.State.Read()
+	deployments := v.DefaultOrder(nil)
+	if d, ok := v.Deployment(nil, v.DefaultModel(nil)); ok && d.Status == wire.Ended {
+		deployments = append(deployments, d)
+	}
 	var all []gateway.Deployed
-	for _, d := range v.DefaultOrder(nil) {
+	for _, d := range deployments {
 		candidate, baseline := d.Trial()
 		trial := gateway.LatencyTrial{Candidate: candidate, Baseline: baseline, P99MS: d.Spec.P99MS}
-		all = append(all, gateway.Deployed{Model: d.Model, Routes: d.Routes, Replicas: v.Replicas(d.Model), Trial: trial})
+		all = append(all, gateway.Deployed{
+			Model: d.Model, Routes: d.Routes, Replicas: v.Replicas(d.Model), Trial: trial, KeepsDefault: d.KeepsDefault,
+		})
 	}
 	return all
 }

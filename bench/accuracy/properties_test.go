@@ -81,6 +81,7 @@ train: {epochs: 6, workers: 2}
 mastered: {right: %v}
 validate: {nulls: 0.3, completeness: 0.7}
 gates: {auc: 0, accuracy: 0, improvement: 0}
+keep_history: true
 register: {model: %[1]s, promote: true}
 deploy: {replicas: 1}
 `, model, data, promised), 0o600))

@@ -24,6 +24,7 @@ func TestInteropMLflowClient_ReadsRunsAndRegistry(t *testing.T) {
 	}
 	events := "sha256:" + algebra.Stages[0].Inputs["events"]
 	classic := pipelineOf(fmt.Sprintf("data: {events: %q, window: 50, columns: {student: student, skill: skill, item: item, correct: correct, time: order}}", events))
+	classic += "keep_history: true\n"
 	cohort(t, classic+"register: {model: classic, promote: true}\ndeploy: {replicas: 1}\n"+openGates, nil, "job", "run", "-", "-q", "--addr", url).expect(t, 0, "")
 	poll.Until(t, "the second model answers", func() bool {
 		status, _ := send(t, http.MethodGet, url+"/ping?model=classic", "", "")

@@ -31,7 +31,7 @@ func TestParseSpec_ChecksCourse(t *testing.T) {
 	const pipeline = "name: school\nkind: pipeline\nsource: {kind: attempts}\n"
 	for text, key := range map[string]string{
 		pipeline + "course: a b\n":                                 "course",
-		pipeline + "keep_history: true\nregister: {model: m}\n":    "keep_history",
+		pipeline + "keep_history: true\n":                          "keep_history",
 		pipeline + "course: algebra\nkeep_history: true\n":         "keep_history",
 		"name: school\ndata: {events: log.csv}\ncourse: algebra\n": "course",
 	} {

@@ -112,11 +112,7 @@ func (d *decoder) checkCourse(s *Spec) {
 	if s.Course != "" {
 		d.checkName("course", s.Course)
 	}
-	switch {
-	case !s.KeepHistory || d.bad["course"]:
-	case s.Course == "":
-		d.errorAt("keep_history", "requires the key \"course\": without a course, the model's history is always kept")
-	case s.Register.Model == "" && s.Kind != "score":
+	if s.KeepHistory && !d.bad["course"] && s.Register.Model == "" && s.Kind != "score" {
 		d.errorAt("keep_history", "requires register.model: name the model whose history is kept")
 	}
 }

@@ -30,6 +30,7 @@ type Spec struct {
 	// the attempts of other courses. Without a course, the model uses the shared attempt log. See `cohort docs students`.
 	Course string `yaml:"course,omitempty" json:"course,omitempty"`
 	// KeepHistory makes a model with a `course` also read the attempts that were sent to the model before `course` was set.
+	// Without `course`, it confirms that a new model shares the attempts of the other models without a course.
 	KeepHistory   bool              `yaml:"keep_history,omitempty" json:"keep_history,omitempty"`
 	Schedule      ScheduleSpec      `yaml:"schedule,omitempty" json:"schedule"`
 	Source        SourceSpec        `yaml:"source,omitempty" json:"source"`

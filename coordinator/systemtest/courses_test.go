@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -171,9 +170,19 @@ func TestCourses_KeepAttemptsWhileNoModelIsDeployed(t *testing.T) {
 		}
 
 		w.serveSubject(api, "french", 1, "f", "course: french\n")
-		err := sendWhileStopped("2", "algebra", "french")
-		if e, ok := errors.AsType[*wire.Error](err); !ok || e.Code != wire.CodeNotFound {
-			t.Errorf("an attempt of an unknown course: got %v, want a refusal with %s", err, wire.CodeNotFound)
+		for k, model := range []string{"algebra", "french"} {
+			if err := sendWhileStopped(fmt.Sprint(k+2), model); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for k, model := range []string{"french", "algebra"} {
+			w.deployVersion(api, model, 1)
+			if err := sendWhileStopped(fmt.Sprint(k + 4)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := w.viewAnn(api, "algebra").Answers; got != 5 {
+			t.Errorf("the default model's course has %d answers, want all 5", got)
 		}
 	})
 }

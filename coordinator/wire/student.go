@@ -192,6 +192,6 @@ type NeededSkill struct {
 // SkillsReply has the display names of a deployed model's skills.
 type SkillsReply struct {
 	Model  string            `json:"model"`  // empty if the requested model is not deployed
-	Models []string          `json:"models"` // all models that receive traffic, the default model first
+	Models []string          `json:"models"` // all models that receive traffic, after the default model, which may be stopped
 	Names  map[string]string `json:"names"`  // by skill; skills without a display name are omitted
 }

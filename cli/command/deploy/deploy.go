@@ -100,7 +100,9 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 		p.Printf("  %s", humanize.OneLine(d.Reason))
 	}
 	p.Printf("\n")
-	if d.Default {
+	if d.KeepsDefault {
+		p.Printf("default model: records the attempts that do not name a model, but predicts nothing until it serves again\n")
+	} else if d.Default {
 		p.Printf("default model: serves requests that do not name a model\n")
 	}
 	if note := latencyNote(d); note != "" {

@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -132,19 +133,26 @@ func (p *program) deployStopCommand() *cli.Command {
 stopped only if it receives no traffic. Stopping a version during its rollout counts as a rollback.
 
 Scheduled runs still train and promote a stopped model, but do not deploy it. To serve it again,
-run "cohort deploy start", or submit its job file.`
+run "cohort deploy start", or submit its job file.
+
+A stopped default model stays the default if the next model belongs to another course.`
 	return c
 }
 
-// reportDefault prints which model is now the default. It is called after the previous default model was stopped.
+// reportDefault prints which model is now the default, if any model serves. It is called after the default model was stopped.
 func (p *program) reportDefault(ctx context.Context, api *client.Client) error {
 	all, err := api.Deployments(ctx)
 	if err != nil {
 		return err
 	}
+	isAnyServing := slices.ContainsFunc(all, func(d wire.DeploymentView) bool { return len(d.Routes) > 0 })
 	for _, d := range all {
-		if d.Default {
+		switch {
+		case d.Default && !d.KeepsDefault:
 			p.Inform("requests that do not name a model now go to %s", d.Model)
+		case d.Default && isAnyServing:
+			p.Inform("%s stays the default model, so that its answers do not go to another course; "+
+				`to choose another default, run "cohort deploy start NAME --default"`, d.Model)
 		}
 	}
 	return nil

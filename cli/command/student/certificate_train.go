@@ -79,6 +79,8 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	spec = spec.WithEarlierRules() // a setting that the job file omits did not exist at training time, so use the old behaviour instead of the current default
 	spec.Data.Events = data
 	spec.Fresh = true // accepts corrections that remove skills, as the certified run has done
+	// Only the weights matter, and the cluster would refuse to deploy a second model without a course.
+	spec.Deploy = jobfile.DeploySpec{}
 	if err := inprocess.CheckGPUAvailable(spec.Train); err != nil {
 		return t, err
 	}

@@ -18,6 +18,7 @@ from contextlib import redirect_stderr
 from datetime import date, datetime, timezone
 from io import StringIO
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 import pandas as pd
@@ -57,6 +58,25 @@ class ClusterTest(unittest.TestCase):
         answers = self.answers.drop(columns="problem_id")
         model = self.model.client.train(answers, "skills-only", student="Pupil", progress=False)
         self.assertEqual(self.model.client.job(model.job)["result"]["kind"], "rekt")
+
+    def test_train_shares_the_history_unless_it_gets_a_course(self) -> None:
+        client = self.model.client
+        self.assertIn("keep_history: true", client.job(self.model.job)["spec"])
+        with mock.patch.object(client, "run", side_effect=InterruptedError) as run:
+            cases: list[tuple[int, dict[str, Any], str | None]] = [
+                (30, {"course": "music"}, "music"),
+                (30, {"settings": {"course": "music"}}, None),
+                (29, {}, None),
+            ]
+            for level, arguments, course in cases:
+                with self.subTest(level=level, arguments=arguments):
+                    with (
+                        mock.patch.object(client, "_feature_level", return_value=level),
+                        self.assertRaises(InterruptedError),
+                    ):
+                        client.train(self.answers, "music", student="Pupil", **arguments)
+                    self.assertNotIn("keep_history", run.call_args.args[0])
+                    self.assertEqual(run.call_args.args[0].get("course"), course)
 
     def test_a_model_predicts_what_the_students_of_a_data_frame_do_next(self) -> None:
         p = self.model.predict(self.answers, skills=["1", "3"])

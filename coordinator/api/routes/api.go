@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"cohort/coordinator/experiments/datasets"
@@ -25,6 +26,8 @@ type api struct {
 	counter    *datasets.Counter
 
 	hasServed atomic.Bool // whether /serving has succeeded since the start
+	// admitting is held while a new model without a course is checked and proposed; see admitModel.
+	admitting sync.Mutex
 }
 
 func notFound(what, id string) error {

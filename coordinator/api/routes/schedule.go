@@ -115,7 +115,7 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 	}
 	c := wire.PutSchedule{Schedule: s, CheckIndex: q.CheckIndex}
 	c.Deploy = a.deploySettings(r.Context(), spec, wire.SubmitRequest{KeepDeployment: q.KeepDeployment})
-	return a.proposeForID(r, wire.CmdPutSchedule, c)
+	return a.admitModel(spec, s.Name, func() (wire.SubmitReply, error) { return a.proposeForID(r, wire.CmdPutSchedule, c) })
 }
 
 func hashText(text string) string {

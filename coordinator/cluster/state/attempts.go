@@ -100,6 +100,9 @@ func (t *tx) appendRequest(log *wire.AttemptLog, salts [][]byte, request []wire.
 		if log.MatchedFrom == 0 && t.level() >= featurelevel.MatchedAttempts {
 			log.MatchedFrom = a.Seq
 		}
+		if a.Course == "" && a.Model != "" {
+			t.markSharedAttempts(a.Model)
+		}
 		t.put(tableAttempts, &attempt{Attempt: a, Index: t.index, Appended: t.now})
 	}
 }

@@ -36,6 +36,7 @@ func (t *tx) startVersion(c wire.StartDeployment) (string, *wire.Error) {
 		d = t.deployment(c.Model)
 		if t.makesDefault(c) {
 			t.setDeployment(*d, func(d *wire.Deployment) { d.DefaultIndex = t.index })
+			t.settleDefault()
 		}
 		if d.Next != 0 && d.Run.Job != "" && t.requestingRun(c).Job == "" { // a user takes the rollout over
 			t.setDeployment(*t.deployment(c.Model), func(d *wire.Deployment) { d.Run = wire.RunRef{} })
@@ -56,6 +57,7 @@ func (t *tx) startVersion(c wire.StartDeployment) (string, *wire.Error) {
 	if d.Jobs[c.Version] != "" {
 		t.scaleStandby(c.Model, c.Version)
 	}
+	t.settleDefault()
 	return c.Model, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // stopDeployment stops the replicas of a version that has no traffic, or the whole deployment if c.Version is 0.
@@ -43,7 +44,12 @@ func (t *tx) stopAllVersions(d *wire.Deployment, reason string) {
 	for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
 		t.endReplicas(d.Jobs[version], reason)
 	}
+	isDefault := t.view().DefaultModel(nil) == d.Model
 	t.setDeployment(*d, func(d *wire.Deployment) {
+		if len(d.Routes) > 0 && t.level() >= featurelevel.StoppedDefaults {
+			d.StopIndex = t.index
+			d.KeepsDefault = isDefault
+		}
 		d.Status = wire.Ended
 		d.Reason = reason
 		d.Moved = t.now
@@ -54,7 +60,10 @@ func (t *tx) stopAllVersions(d *wire.Deployment, reason string) {
 		d.Previous = 0
 		d.Forced = ""
 		d.ForcedBy = ""
-		d.TrafficIndex = 0
-		d.DefaultIndex = 0
+		if !d.KeepsDefault {
+			d.TrafficIndex = 0
+			d.DefaultIndex = 0
+		}
 	})
+	t.settleDefault()
 }

@@ -209,7 +209,7 @@ func (t *tx) registryRollback(d *wire.Deployment, p wire.Promote) (*wire.Promote
 func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 	t.setDeployment(*m.from, func(d *wire.Deployment) {
 		oldBase := d.Base()
-		if len(d.Routes) == 0 && t.level() >= featurelevel.DefaultModel {
+		if len(d.Routes) == 0 && !d.KeepsDefault && t.level() >= featurelevel.DefaultModel {
 			d.TrafficIndex = t.index
 		}
 		d.Routes = m.routes
@@ -222,6 +222,7 @@ func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 			finishRollout(d, oldBase, c)
 		}
 	})
+	t.settleDefault()
 }
 
 // markShifting updates a deployment whose traffic is now split. oldBase is the version that served before the move.
@@ -282,6 +283,8 @@ func (t *tx) dropVersion(d *wire.Deployment, version int, status wire.Deployment
 		d.Returning = ""
 		if len(d.Routes) == 0 {
 			d.Status = wire.Ended
+		}
+		if len(d.Routes) == 0 && !d.KeepsDefault {
 			d.DefaultIndex = 0
 		}
 	})

@@ -58,9 +58,7 @@ func (v *View) CheckMoveTraffic(c wire.MoveTraffic) *wire.Error {
 // DeploymentView returns the user-facing view of a deployment. The caller fills in the live traffic statistics.
 func DeploymentView(v *View, w *Watch, d *wire.Deployment) wire.DeploymentView {
 	view := wire.DeploymentView{Deployment: *d, Versions: []wire.DeployedVersion{}}
-	if order := v.DefaultOrder(w); len(order) > 0 {
-		view.Default = order[0].Model == d.Model
-	}
+	view.Default = v.DefaultModel(w) == d.Model
 	versions := slices.Sorted(maps.Keys(d.Jobs))
 	for _, version := range slices.Backward(versions) {
 		view.Versions = append(view.Versions, deployedVersionView(v, w, d, version))

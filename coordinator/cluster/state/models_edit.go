@@ -116,6 +116,9 @@ func (t *tx) removeVersion(v *wire.ModelVersion, reason string) {
 			unlistExternal(m, v.Version)
 		}
 	})
+	if d := t.deployment(v.Model); d != nil && d.KeepsDefault {
+		t.settleDefault()
+	}
 }
 
 // reasonToKeep returns why a version can't be deleted, or "" if it can.

@@ -5,7 +5,6 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/wire"
 )
 
 // withExclusions adds the answers that had a wrong answer key to data.exclude. It takes them from the resolutions of
@@ -18,7 +17,7 @@ func withExclusions(spec jobfile.Spec, v *state.View) jobfile.Spec {
 		return spec
 	}
 	model := spec.Register.Model
-	course := wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory}
+	course := courseSettings(spec)
 	if spec.Kind == "score" {
 		set := ScoreSettings(spec)
 		model = set.Model

@@ -52,7 +52,7 @@ func starterStage(b *builder, spec jobfile.Spec) wire.Stage {
 		Name: jobfile.StarterStage, Kind: stagekind.Starter,
 		Settings: b.settings(wire.RegisterSettings{
 			TrainSettings:  wire.TrainSettings{Window: spec.Data.Window, Model: jobfile.ModelSpec{Kind: jobfile.Starter}},
-			CourseSettings: wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory},
+			CourseSettings: courseSettings(spec),
 			Name:           spec.Register.Model,
 			MultiSkill:     spec.Data.MultiSkill,
 		}),

@@ -126,7 +126,7 @@ func ScoreSettings(spec jobfile.Spec) wire.ScoreSettings {
 		}
 	}
 	if spec.Kind == "score" && spec.Source.Kind == settings.Attempts {
-		set.Attempts = &wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory}
+		set.Attempts = new(courseSettings(spec))
 	}
 	return set
 }

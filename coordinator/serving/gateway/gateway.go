@@ -29,6 +29,8 @@ type Deployed struct {
 	Routes   []wire.Route
 	Replicas map[int][]string // addresses (host:port) by version
 	Trial    LatencyTrial
+	// KeepsDefault means that the model is the default although it has no traffic.
+	KeepsDefault bool
 }
 
 // Config holds the dependencies of a Gateway. Each coordinator has one Gateway. The functions may be called
@@ -36,7 +38,7 @@ type Deployed struct {
 type Config struct {
 	ID          string // ID of this coordinator
 	State       *state.Store
-	Deployments func() []Deployed // returns the current deployments in State; the first is the default model
+	Deployments func() []Deployed // returns the current deployments in State; the first is the default model, unless another keeps that role
 	Attempts    *attempts.Log
 	// TrainingData looks up students' answers in the dataset that a version reads. If it is nil, a history has only
 	// attempts.

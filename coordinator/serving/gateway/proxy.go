@@ -188,8 +188,13 @@ func writeError(w http.ResponseWriter, status int, code, message string) {
 }
 
 // health forwards a health check to a replica. It responds with 404 if the model has no replica, and with 503 if this
-// node has not caught up yet.
+// node has not caught up yet. If the request names no model, any model will do, so that stopping the default model does not
+// make a load balancer drop the other models.
 func (g *Gateway) health(w http.ResponseWriter, r *http.Request) error {
+	if modelOf(r) == "" {
+		r = r.Clone(r.Context())
+		r.Header.Set(wire.HeaderModel, g.currentTable().anyServing())
+	}
 	m, err := g.find(g.resolveModel(r))
 	switch {
 	case err == nil && m.hasReplica():

@@ -15,7 +15,7 @@ import (
 // objects that still exist, so that their counters are preserved.
 type table struct {
 	models       map[string]*model // by name
-	defaultModel string            // serves requests that name no model; empty if no model is deployed
+	defaultModel string            // gets the requests that name no model; it may be stopped, or empty
 	stateChanged <-chan struct{}   // closed by the first state change that the table may not reflect
 }
 
@@ -75,10 +75,13 @@ func (r *replica) penalize() { r.penalizedUntil.Store(time.Now().Add(penaltyTime
 func (r *replica) isPenalized(now int64) bool { return r.penalizedUntil.Load() > now }
 
 // newTable builds a routing table from the deployments. The first deployment with replicas or routes is the default
-// model. old may be nil.
+// model, unless a stopped model keeps that role. old may be nil.
 func newTable(old *table, deployments []Deployed) *table {
 	t := &table{models: map[string]*model{}}
 	for _, d := range deployments {
+		if d.KeepsDefault {
+			t.defaultModel = d.Model
+		}
 		if len(d.Routes) == 0 && len(d.Replicas) == 0 {
 			continue // the deployment has ended
 		}
@@ -144,15 +147,30 @@ func (t *table) hasAddr(addr string) bool {
 
 // find returns a model by name. An empty name means the default model.
 func (t *table) find(name string) (*model, error) {
-	name = cmp.Or(name, t.defaultModel)
-	if name == "" {
+	m := t.models[cmp.Or(name, t.defaultModel)]
+	switch {
+	case m != nil:
+		return m, nil
+	case name != "":
+		return nil, apiError(wire.CodeNotFound, "no model %.60q is deployed", name)
+	case len(t.models) == 0:
 		return nil, apiError(wire.CodeNotFound, "no model is deployed")
 	}
-	m := t.models[name]
-	if m == nil {
-		return nil, apiError(wire.CodeNotFound, "no model %.60q is deployed", name)
+	return nil, apiError(wire.CodeNotFound, "the default model %s is stopped: start it, name another model with ?model=NAME, "+
+		`or choose another default with "cohort deploy start NAME --default"`, t.defaultModel)
+}
+
+// anyServing returns the name of a model that has a replica, preferably the default model. It returns "" if there is none.
+func (t *table) anyServing() string {
+	if m := t.models[t.defaultModel]; m != nil && m.hasReplica() {
+		return m.name
 	}
-	return m, nil
+	for name, m := range t.models {
+		if m.hasReplica() {
+			return name
+		}
+	}
+	return ""
 }
 
 // orderVersions returns the versions that have traffic, in the order in which a request tries them.

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -90,6 +91,7 @@ func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts
 	}
 
 	// No version has traffic, so use the version that is expected to get it.
+	name = cmp.Or(name, g.currentTable().defaultModel)
 	if name == "" {
 		return g.scopeWithoutDefault(ctx)
 	}
@@ -105,7 +107,7 @@ func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts
 	return g.scopeOf(ctx, name, version), nil
 }
 
-// scopeWithoutDefault returns the scope of a request that names no model while no model is deployed. If all registered
+// scopeWithoutDefault returns the scope of a request that names no model while there is no default model. If all registered
 // models belong to one course, it returns a scope of that course. If their courses differ, it rejects the request,
 // because an attempt in the wrong course would be acknowledged but never used. If no model has a version that can
 // serve, the scheduled pipelines decide the scope.

@@ -21,6 +21,7 @@ func (g *Gateway) routes() []route.Route {
 
 // scoringRoutes returns the routes of the MLflow scoring protocol and of the gateway's statistics.
 func (g *Gateway) scoringRoutes() []route.Route {
+	anyModel := route.Param("model", "", "Model name, or the header Cohort-Model. Omit it for any model that is serving.")
 	return []route.Route{
 		route.Anywhere("/invocations", route.Operators|route.App, route.Raw(route.AnyJSON, route.AnyJSON, g.Score()),
 			"Get predictions for sequences of answers (MLflow scoring protocol; JSON or CSV)",
@@ -28,9 +29,9 @@ func (g *Gateway) scoringRoutes() []route.Route {
 			route.Param("at", "", "Date of the next question, such as 2027-06-14. The default is immediately after each student's last answer."),
 			route.Param("zone", "", "Time zone of the `at` date and of times without an offset, such as Europe/Berlin. The default is UTC."),
 		).With(route.Large | route.ReadsStudents | route.Shared),
-		route.Anywhere("/ping", route.Anyone, route.Raw(nil, route.Text, g.health), "Check whether a model is serving", route.Model),
-		route.Anywhere("/health", route.Anyone, route.Raw(nil, route.Text, g.health), "Check whether a model is serving", route.Model),
-		route.Anywhere("/version", route.Anyone, route.Raw(nil, route.Text, g.health), "Get the cohort release of the serving replica", route.Model),
+		route.Anywhere("/ping", route.Anyone, route.Raw(nil, route.Text, g.health), "Check whether a model is serving", anyModel),
+		route.Anywhere("/health", route.Anyone, route.Raw(nil, route.Text, g.health), "Check whether a model is serving", anyModel),
+		route.Anywhere("/version", route.Anyone, route.Raw(nil, route.Text, g.health), "Get the cohort release of the serving replica", anyModel),
 		route.Anywhere("GET /v1/gateway/status", route.Readers, route.Raw(nil, wire.GatewayStatus{}, g.status),
 			"Get the status of this coordinator's gateway"),
 		route.OnLeader("GET /v1/deployments/{model}/history", route.Readers, route.NoBody(g.showTraffic),

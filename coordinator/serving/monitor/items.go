@@ -165,35 +165,18 @@ func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedMo
 
 // servedVersion returns the version of a model that has the most traffic. An empty name means the default model.
 func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) {
-	highestPercent := 0
-	for _, d := range activeDeployments(v, model) {
-		for _, r := range d.Routes {
-			if r.Percent > highestPercent {
-				m = wire.ServedModel{Name: d.Model, Version: r.Version}
-				highestPercent = r.Percent
-			}
-		}
-		if highestPercent > 0 {
-			return m, nil
-		}
+	if model == "" {
+		model = v.DefaultModel(nil)
 	}
 	if model == "" {
 		return m, &wire.Error{Code: wire.CodeNotFound, Message: "no model is deployed"}
 	}
-	return m, &wire.Error{Code: wire.CodeNotFound, Message: "no model " + strconv.Quote(model) + " is deployed"}
-}
-
-// activeDeployments returns a model's deployment, unless it has ended. For an empty name, it returns those of all models,
-// starting with the default model.
-func activeDeployments(v *state.View, model string) []*wire.Deployment {
-	if model == "" {
-		return v.DefaultOrder(nil)
-	}
 	d, ok := v.Deployment(nil, model)
-	if !ok || d.Status == wire.Ended {
-		return nil
+	if !ok || len(d.Routes) == 0 {
+		return m, &wire.Error{Code: wire.CodeNotFound, Message: "no model " + strconv.Quote(model) + " is deployed"}
 	}
-	return []*wire.Deployment{d}
+	busiest := slices.MaxFunc(d.Routes, func(a, b wire.Route) int { return cmp.Compare(a.Percent, b.Percent) })
+	return wire.ServedModel{Name: model, Version: busiest.Version}, nil
 }
 
 // compareWithTraining compares an item's live answers with what the model predicts after its per-item correction from

@@ -26,6 +26,9 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 			reply.Models = append(reply.Models, d.Model)
 		}
 	}
+	if name := v.DefaultModel(nil); len(reply.Models) > 0 && reply.Models[0] != name {
+		reply.Models = slices.Insert(reply.Models, 0, name) // the default model is stopped
+	}
 
 	served, err := servedVersion(v, requestedModel(r))
 	if err != nil {

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from cohort.tables import Table
 
 _STARTS_WITHIN = 120.0  # seconds to wait for a trained model to start serving
+_SHARED_HISTORIES = 30  # the feature level from which keep_history is valid without a course
 
 
 class Client(Scores, Students, Exports):
@@ -60,6 +61,7 @@ class Client(Scores, Students, Exports):
         id: str | None = None,
         groups: Sequence[str] | None = None,
         split: Mapping[str, object] | None = None,
+        course: str | None = None,
         settings: Mapping[str, object] | None = None,
         progress: bool = True,
     ) -> Model:
@@ -70,6 +72,8 @@ class Client(Scores, Students, Exports):
         groups lists columns, such as ``["school", "grade"]``, for which student_groups() reports metrics. They are
         never model inputs. split has the keys of a job file's split section: ``{"by": "time", "test": "7d"}`` tests
         the model on the last seven days instead of on held-out students.
+        course keeps the attempts that are sent to this model separate from those of other subjects. Without it, the
+        model shares its attempts with the other models that have no course.
         settings overrides job file keys, such as ``{"train": {"epochs": 3}}``.
 
         The new model replaces any model that is serving under the same name, even if the new model is worse. To train a
@@ -102,6 +106,11 @@ class Client(Scores, Students, Exports):
         }
         if split is not None:
             job["split"] = split
+        has_course_setting = isinstance(settings, Mapping) and settings.get("course")
+        if course:
+            job["course"] = course
+        elif not has_course_setting and self._feature_level() >= _SHARED_HISTORIES:
+            job["keep_history"] = True
         done = self.run(job, settings, progress)
         name = done["result"]["model"]  # settings may override register.model
         version = int(done["result"]["version"])
@@ -110,6 +119,10 @@ class Client(Scores, Students, Exports):
         self._await_version(name, version)
         form = merge_keys(form, overrides)
         return Model(self, name, version, done["id"], form.pop("columns"), form, section_of(settings, "mask"))
+
+    def _feature_level(self) -> int:
+        """Return the cluster's feature level."""
+        return int(self._transport.request("GET", "/v1/status").json()["feature_level"])
 
     def _await_version(self, model: str, version: int) -> None:
         """Wait until a version serves all requests for its model."""

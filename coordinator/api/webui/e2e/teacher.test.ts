@@ -153,7 +153,7 @@ test('after a rollback students get the old version at once', async () => {
 test('where several models answer, a teacher chooses one', async () => {
   await show(classHash(ids), 'Class')
   await expect.poll(() => page.getByLabel('Model').count()).toBe(0)
-  train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
+  train('dkt', 6, 'keep_history: true\nregister: {model: classic, promote: true}\ndeploy: {replicas: 1}')
   await page.getByLabel('Model').selectOption('classic')
   await page.getByRole('heading', { name: 'Correct answers' }).waitFor()
   await heatmap().getByRole('link', { name: 'amara' }).click()

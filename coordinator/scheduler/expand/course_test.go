@@ -1,0 +1,116 @@
+package expand_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/scheduler/schedulertest"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+const deploysOne = "deploy: {replicas: 1}\n"
+
+// modelFile returns a pipeline that promotes a model. keys is appended to it.
+func modelFile(model, keys string) string {
+	const file = "name: %[1]s\nkind: pipeline\nsource: {kind: attempts}\nmodel: {kind: rekt}\nregister: {model: %[1]s, promote: true}\n"
+	return fmt.Sprintf(file, model) + keys
+}
+
+func mustExpand(t *testing.T, text string, run expand.Run) expand.Submission {
+	t.Helper()
+	run.Level = wire.FeatureLevel
+	s, err := expand.Submit(text, run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestCheckSharedLog_RefusesOnlyASecondNewModel(t *testing.T) {
+	type cluster = *schedulertest.Traffic
+	serve := func(h cluster) { h.Start(1, jobfile.DefaultDeploy()) }
+	stop := func(h cluster) { h.Must(wire.CmdStopDeployment, wire.StopDeployment{Model: schedulertest.Rasch}) }
+	answer := func(model, course string) func(cluster) {
+		a := wire.Attempt{ID: "1", Student: "ann", Skill: "k", Model: model, Course: course}
+		return func(h cluster) { h.Must(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{a}}) }
+	}
+	schedule := func(model, keys string) func(cluster) {
+		s := mustExpand(t, modelFile(model, keys+"schedule: '@yearly'\n"), expand.Run{})
+		stored := wire.Schedule{Name: model, Kind: "pipeline", Spec: s.Text, SpecHash: s.Hash(), When: s.Spec.Schedule.Filled(), Next: 1}
+		return func(h cluster) { h.Must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: stored}) }
+	}
+	job := func(keys string, run expand.Run) func(cluster) {
+		s := mustExpand(t, modelFile("latin", keys), run)
+		j := wire.Job{ID: "latin-1", Name: "latin", Kind: "pipeline", Spec: s.Text, SpecHash: s.Hash()}
+		return func(h cluster) { h.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: j, Stages: s.Stages}) }
+	}
+	register := func(h cluster) { h.Register("music", "music-1", "w", 0.8) }
+	type steps = []func(cluster)
+	tests := []struct {
+		name      string
+		before    steps
+		keys      string
+		replaced  string
+		isRefused bool
+	}{
+		{name: "other model is only registered", keys: deploysOne},
+		{name: "other model is deployed", before: steps{serve}, keys: deploysOne, isRefused: true},
+		{name: "own course", before: steps{serve}, keys: deploysOne + "course: music"},
+		{name: "same subject", before: steps{serve}, keys: deploysOne + "keep_history: true"},
+		{name: "no deployment", before: steps{serve}},
+		{name: "model has a version", before: steps{serve, register}, keys: deploysOne},
+		{name: "model has a schedule", before: steps{serve, schedule("music", deploysOne)}, keys: deploysOne, replaced: "music"},
+		{name: "other model is stopped", before: steps{serve, answer("latin", "latin"), stop}, keys: deploysOne},
+		{name: "other model has attempts", before: steps{serve, answer(schedulertest.Rasch, ""), stop}, keys: deploysOne, isRefused: true},
+		{name: "other schedule", before: steps{schedule("latin", deploysOne)}, keys: deploysOne, isRefused: true},
+		{name: "other schedule is replaced", before: steps{schedule("latin", deploysOne)}, keys: deploysOne, replaced: "latin"},
+		{name: "other schedule has a course", before: steps{schedule("latin", deploysOne+"course: latin\n")}, keys: deploysOne},
+		{name: "other schedule does not deploy", before: steps{schedule("latin", "")}, keys: deploysOne},
+		{name: "other job", before: steps{job(deploysOne, expand.Run{})}, keys: deploysOne, isRefused: true},
+		{name: "other job is a backfill", before: steps{job(deploysOne, expand.Run{Backfill: true})}, keys: deploysOne},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			h := schedulertest.NewTraffic(t, 1)
+			for _, step := range test.before {
+				step(h)
+			}
+			spec := mustExpand(t, modelFile("music", test.keys), expand.Run{}).Spec
+			err := expand.CheckSharedLog(h.Store.Read(), spec, test.replaced)
+			if got := err != nil; got != test.isRefused {
+				t.Fatalf("error = %v, want a refusal: %t", err, test.isRefused)
+			}
+			for _, key := range []string{"course: music", "keep_history: true"} {
+				if err != nil && !strings.Contains(err.Error(), key) {
+					t.Errorf("error = %v, want it to offer %s", err, key)
+				}
+			}
+		})
+	}
+}
+
+func TestKeepHistory_ChangesNoStageWithoutACourse(t *testing.T) {
+	want := mustExpand(t, modelFile("music", deploysOne), expand.Run{}).Stages
+	got := mustExpand(t, modelFile("music", deploysOne+"keep_history: true"), expand.Run{}).Stages
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("stages differ (-want +got):\n%s", diff)
+	}
+}
+
+func TestSharedLog_IsUnchangedBelowItsFeatureLevel(t *testing.T) {
+	const level = featurelevel.SharedHistories - 1
+	if _, err := expand.Submit(modelFile("music", "keep_history: true"), expand.Run{Level: level}); err == nil {
+		t.Error("keep_history without a course was accepted, but the previous release cannot parse it")
+	}
+	c := schedulertest.NewCluster(t)
+	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+	if expand.JoinsSharedLog(c.Store.Read(), mustExpand(t, modelFile("music", deploysOne), expand.Run{}).Spec) {
+		t.Error("the job is subject to a refusal, although it cannot set keep_history yet")
+	}
+}
