@@ -30,15 +30,20 @@ func NoteInterruption(p *session.Session, c *cli.Context, id string, err error) 
 func Submit(
 	ctx context.Context, p *session.Session, api *client.Client, spec jobfile.Spec, dir string, overrides ...string,
 ) (id string, err error) {
-	if err := upload.Resolve(ctx, p, api.Blobs(), &spec, dir); err != nil {
-		return "", upload.ExplainErasedUpload(ctx, api, &spec, err)
-	}
-	text, err := spec.Text()
+	text, err := UploadFiles(ctx, p, api, spec, dir)
 	if err != nil {
 		return "", err
 	}
 	r, err := api.SubmitJob(ctx, submitRequest(text, overrides))
 	return r.ID, err
+}
+
+// UploadFiles uploads a job's files, and returns the job file that refers to the uploads. Relative paths start at dir.
+func UploadFiles(ctx context.Context, p *session.Session, api *client.Client, spec jobfile.Spec, dir string) (text string, err error) {
+	if err := upload.Resolve(ctx, p, api.Blobs(), &spec, dir); err != nil {
+		return "", upload.ExplainErasedUpload(ctx, api, &spec, err)
+	}
+	return spec.Text()
 }
 
 // SuggestCommands prints the commands that are useful after a job was submitted.

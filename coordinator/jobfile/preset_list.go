@@ -83,11 +83,12 @@ func setJunyi2015(s *DataSpec) {
 }
 
 // In the Junyi 2019 log, timestamps are rounded to a quarter of an hour. Within that interval, problem_number orders
-// the answers to an exercise.
+// the answers to an exercise, and tells the tries at a problem apart.
 func setJunyi2019(s *DataSpec) {
 	s.Columns = Columns{
 		Student: "uuid", Item: "upid", Skill: "ucid", Correct: Correct{Column: "is_correct"},
-		Time: "timestamp_TW", Order: "problem_number", Elapsed: "total_sec_taken", ElapsedUnit: "s",
+		Time: "timestamp_TW", Order: "problem_number", ID: "timestamp_TW + problem_number",
+		Elapsed: "total_sec_taken", ElapsedUnit: "s",
 	}
 }
 

@@ -31,7 +31,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports, featurelevel.CheckedGuesses,
-			featurelevel.TimeColumns,
+			featurelevel.TimeColumns, featurelevel.StrictReading,
 		},
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral,

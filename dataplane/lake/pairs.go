@@ -10,7 +10,12 @@ import (
 // in canonical order, with the outcomes that WriteDataset would give them, and are valid until visit returns. Only one
 // bucket of each collection is in memory at a time.
 func EachStudentOf(ctx context.Context, a, b *Events, visit func(inA, inB []dataplane.Event) error) error {
-	return pairReaders(ctx, newStudentReader(a), newStudentReader(b), visit)
+	left := newStudentReader(a)
+	if err := pairReaders(ctx, left, newStudentReader(b), visit); err != nil {
+		return err
+	}
+	a.corrected = left.merger.Corrected
+	return nil
 }
 
 func pairReaders(ctx context.Context, left, right *studentReader, visit func(inLeft, inRight []dataplane.Event) error) error {
@@ -85,3 +90,6 @@ func (r *studentReader) take(student string) []dataplane.Event {
 	}
 	return r.taken
 }
+
+// Corrected returns Found.Corrected for a collection that EachStudentOf has read as its first collection.
+func (e *Events) Corrected() int64 { return e.corrected }

@@ -4,8 +4,8 @@ package settings
 type Filter struct {
 	// Column is any column of the events. If it is the skill column, a row matches if any of its skills is listed.
 	Column string `yaml:"column" json:"column"`
-	// Keep lists the values of the only rows to keep. Values are case-sensitive, except for `true` and `false`,
-	// and in columns that `merge_spellings` lists. `""` matches missing values.
+	// Keep lists the values of the only rows to keep. Letter case matters only in values with digits, and in mapped columns
+	// that `merge_spellings` does not list. It never matters in `true` and `false`. `""` matches missing values.
 	Keep []string `yaml:"keep,omitempty" json:"keep,omitempty"`
 	// Drop lists the values of the rows to drop. Listed values are stored unmasked with the job, even if they are student IDs.
 	Drop []string `yaml:"drop,omitempty" json:"drop,omitempty"`

@@ -133,6 +133,7 @@ func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fa
 	if credit, ok := parseCredit(text, c.Threshold); ok && !m.Rules.Before(schema.FormRules) {
 		if c.Threshold != 0 {
 			m.scores.credit = max(m.scores.credit, credit)
+			m.scores.isHigh = credit >= minPoints
 			return credit >= c.Threshold, "", nil
 		}
 		if (credit == 0 || credit == 1) && !m.Rules.Before(schema.CheckedRules) {

@@ -19,8 +19,11 @@ type rowFilter struct {
 	matched map[string]*bool // for each listed value, normalised by filterValue: whether a row had it
 	keep    bool             // keep the listed values instead of dropping them
 	merged  bool             // if true, values are compared by value.Spelling, because data.columns.merge_spellings lists the field
-	reason  string           // reported for rows that the filter drops
-	masked  map[string]bool  // see listsStudent
+	folds   bool             // if true, values without digits are compared regardless of letter case
+	// variants has an entry for the foldCase of each listed value whose case matters: an unlisted value that a row had, or "".
+	variants map[string]string
+	reason   string          // reported for rows that the filter drops
+	masked   map[string]bool // see listsStudent
 }
 
 // SetFilters sets the filters of data.filter. Call it before the first row. A filter on a mapped column tests the value
@@ -40,11 +43,13 @@ func (m *Mapper) SetFilters(filters []settings.Filter) {
 		if f.field < 0 { // the column is not mapped, so it is read into the filter's own field
 			f.field = schema.FieldFilter + schema.Field(k)
 			m.names[f.field] = s.Column
+			f.folds = !m.Rules.Before(schema.StrictRules)
 		}
 		f.merged = (f.field == schema.FieldSkill && slices.Contains(m.c.MergeSpellings, settings.MergeSkill)) ||
 			(f.field == schema.FieldItem && slices.Contains(m.c.MergeSpellings, settings.MergeItem))
 		for _, text := range f.listed {
 			f.matched[f.filterValue(text)] = new(false)
+			f.watchVariants(text)
 		}
 		m.filters = append(m.filters, f)
 	}
@@ -58,19 +63,24 @@ func (f *rowFilter) filterValue(text string) string {
 		return value.Spelling(text)
 	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"):
 		return strings.ToLower(text)
+	case f.ignoresCaseOf(text):
+		return foldCase(text)
 	}
 	return text
 }
 
 // isListed reports whether a filter lists the value of a cell. It also records that the listed value has occurred.
 func (m *Mapper) isListed(f *rowFilter, cell string) bool {
-	matched := f.matched[f.filterValue(cell)]
+	text := f.filterValue(cell)
+	matched := f.matched[text]
 	// A listed empty string also matches missing-value markers such as NA.
 	if matched == nil && f.matched[""] != nil && m.IsMissing(strings.TrimSpace(cell)) {
 		matched = f.matched[""]
 	}
 	if matched != nil {
 		*matched = true
+	} else if f.variants != nil {
+		f.noteVariant(text)
 	}
 	return matched != nil
 }
@@ -136,6 +146,8 @@ type UnmatchedFilter struct {
 	Field      schema.Field
 	Values     []string // in the order of the job file
 	MatchedAny bool     // another value of the filter occurred
+	// Variants maps some of the Values to an unlisted value that has occurred, and differs only in letter case.
+	Variants map[string]string
 }
 
 // UnmatchedFilters returns the filters that list a value which occurred in no row.
@@ -144,7 +156,9 @@ func (m *Mapper) UnmatchedFilters() (all []UnmatchedFilter) {
 		hasOccurred := func(text string) bool { return *f.matched[f.filterValue(text)] }
 		values := slices.DeleteFunc(slices.Clone(f.listed), hasOccurred)
 		if len(values) > 0 {
-			all = append(all, UnmatchedFilter{Column: f.column, Field: f.field, Values: values, MatchedAny: len(values) < len(f.listed)})
+			all = append(all, UnmatchedFilter{
+				Column: f.column, Field: f.field, Values: values, MatchedAny: len(values) < len(f.listed), Variants: f.variantsOf(values),
+			})
 		}
 	}
 	return all

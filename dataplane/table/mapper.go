@@ -196,6 +196,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	m.isExcluded = false
 	m.isSkillExcluded = false
 	m.isUnskilled = false
+	m.scores.isHigh = false
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil

@@ -123,6 +123,7 @@ func (r *Reader) SkipRow(reason string, at func() string) {
 
 func (r *Reader) beginFile(name string) {
 	r.surveyFile()
+	r.survey.files++
 	if r.Files != nil {
 		r.Files.BeginStampedFile(name)
 	} else if r.BeginFile != nil {

@@ -16,6 +16,9 @@ import (
 type scoreRange struct {
 	points, maximum float64 // of the scores that have a maximum
 	credit          float64 // of the numbers that were compared with the threshold
+
+	isHigh bool  // the current row has compared a number of at least minPoints with the threshold
+	high   int64 // such rows that became events
 }
 
 func (s *scoreRange) add(points string, maximum float64) {

@@ -25,6 +25,7 @@ type Findings struct {
 	Durations       bool         // the times seem to be response times
 
 	UndividedPoints  bool   // the scores are points, but the threshold is for fractions
+	HighScores       int64  // the answers with at least 2 of those points, if the threshold is below 1
 	UnusedMaximum    string // an unmapped column with the maximum of those points, if a file has such a column
 	DividedFractions bool   // the scores are divided by a maximum, but seem to be fractions already
 }
@@ -33,6 +34,7 @@ type Findings struct {
 type survey struct {
 	answers   []int64 // answer counts, indexed by the student's number in the Masker
 	file      fileSurvey
+	files     int
 	counting  int               // number of files whose student IDs count up; see countsUp
 	questions map[string]uint64 // numbered questions from all earlier files, in the form of fileSurvey.questions
 	sharing   int               // number of files that use the question numbers of an earlier file
@@ -69,6 +71,9 @@ const (
 func (r *Reader) surveyRow(v *schema.Values) {
 	s := &r.survey
 	s.countAnswers([]uint32{uint32(r.mask.Last())}, r.mask.Len())
+	if r.scores.isHigh {
+		r.scores.high++
+	}
 	s.numbers.add(v, r.skills)
 	s.durations.add(&r.event, v[schema.FieldTime])
 	if s.file.remaining > 0 {
@@ -225,6 +230,9 @@ func (r *Reader) Findings() Findings {
 	found.UnusedDates = s.unusedDates
 	found.Durations = s.durations.areDurations(r.Stats.Rows) && !detect.SuggestsOrder(r.c.Time)
 	found.UndividedPoints = r.mistakesPointsForFractions()
+	if found.UndividedPoints && r.c.Correct.Threshold < 1 {
+		found.HighScores = r.scores.high
+	}
 	found.UnusedMaximum = s.unusedMaximum
 	found.DividedFractions = r.dividesScores() && r.scores.areFractions()
 	if s.counting > 1 {
@@ -235,3 +243,6 @@ func (r *Reader) Findings() Findings {
 	}
 	return found
 }
+
+// HasSeveralFiles reports whether the rows have come from more than one file, so that their row numbers repeat.
+func (r *Reader) HasSeveralFiles() bool { return r.survey.files > 1 }

@@ -9,6 +9,12 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
+const (
+	minPoints = 2 // a lower score may be a fraction with extra credit
+	// minFractionThreshold is the lowest threshold that may be meant for fractions. A lower threshold means "any points".
+	minFractionThreshold = 0.1
+)
+
 // dividesScores reports whether data.columns.correct has the form "score + maximum".
 func (m *Mapper) dividesScores() bool {
 	return strings.Contains(m.c.Correct.Column, schema.JoinOperator) && !m.isWide()
@@ -29,6 +35,6 @@ func (r *Reader) surveyMaximum(ctx context.Context, f decode.File) {
 // mistakesPointsForFractions reports whether the threshold seems to be meant for fractions, although the scores are points.
 // Without a column of the maximum, a threshold of 1 may mean one point, and a score below 2 may be extra credit.
 func (r *Reader) mistakesPointsForFractions() bool {
-	isEvident := r.c.Correct.Threshold < 1 && r.scores.credit >= 2
-	return r.hasUndividedScores() && (isEvident || r.survey.unusedMaximum != "")
+	isEvident := r.c.Correct.Threshold < 1 && r.scores.credit >= minPoints
+	return r.hasUndividedScores() && r.c.Correct.Threshold >= minFractionThreshold && (isEvident || r.survey.unusedMaximum != "")
 }

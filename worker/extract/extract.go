@@ -23,6 +23,7 @@ type request struct {
 	levels   levels
 	start    start
 	leader   *team.Leader // nil if no team helps
+	isDryRun bool         // see dryRun
 }
 
 // runExtract runs a task of an extract stage. One task reads the source, and the others help it to write the dataset.

@@ -28,19 +28,9 @@ func (in input) resolveFilterColumns(ctx context.Context) []settings.Filter {
 		if slices.Contains(mapped, f.Column) {
 			continue
 		}
-		if same := slices.IndexFunc(mapped, func(name string) bool { return isSameColumn(name, f.Column, header) }); same >= 0 {
+		if same := slices.IndexFunc(mapped, func(name string) bool { return detect.IsSameColumn(name, f.Column, header) }); same >= 0 {
 			f.Column = mapped[same]
 		}
 	}
 	return filters
-}
-
-// isSameColumn reports whether two names select the same column. If the header has neither, it compares the names.
-func isSameColumn(a, b string, header []string) bool {
-	first := detect.MatchColumn(a, header)
-	second := detect.MatchColumn(b, header)
-	if first >= 0 || second >= 0 {
-		return first == second
-	}
-	return detect.LooseName(a) != "" && detect.LooseName(a) == detect.LooseName(b)
 }

@@ -71,7 +71,12 @@ func (r *reading) readAndJoin(ctx context.Context, readLog func(*table.Reader) e
 		return err
 	}
 	j.logged = int64(logged.Len())
-	return lake.EachStudentOf(ctx, exported, logged, j.joinStudent)
+	if err := lake.EachStudentOf(ctx, exported, logged, j.joinStudent); err != nil {
+		return err
+	}
+	found := lake.Found{Corrected: exported.Corrected()}
+	upload := mergedUpload{read: r.history.file, found: found, students: studentsOf(exported), isValidated: true}
+	return newPlausibility(c.input).refuseMergedTries(ctx, upload)
 }
 
 // readExport reads the records of the history file, and notes whether they have dates.

@@ -20,16 +20,21 @@ type plausibility struct {
 	s            wire.ImportSettings
 	masksUnseen  bool // the reading rules precede the check of skill lists
 	fixedColumns bool // the source is the attempt log, whose column mapping is fixed and needs no warnings
+	isStrict     bool // ambiguous rows are refused; see schema.StrictRules
 	isIncrement  bool // only the new rows of a source were read
 
 	constantTime string // see warnOfConstantTime
 }
 
+// newPlausibility returns the plausibility of a log that is read in full, with the job's mapping.
+func newPlausibility(in input) plausibility {
+	return plausibility{s: in.s, masksUnseen: in.masksUnseen, isStrict: !in.parsing.Before(schema.StrictRules) && !in.repeatsRun}
+}
+
 // checkPlausibility returns warnings if the column mapping of an import or extraction probably misreads the log. Users
 // with the viewer role see the warnings, so they contain no student ID and no file name.
-func (p plausibility) checkPlausibility(read *table.Reader, d writtenDataset) []string {
+func (p plausibility) checkPlausibility(read *table.Reader, found table.Findings, d writtenDataset) []string {
 	m := d.manifest
-	found := read.Findings()
 	unskilled := read.ExplainUnskilled()
 	if unskilled != "" {
 		unskilled = "rows without a skill were left out: " + reword.Stored(unskilled)

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
 
@@ -40,26 +40,19 @@ func warnOfUnmaskedStudent(c settings.Columns) string {
 	}
 	var keys []string
 	for _, field := range stored {
-		if containsColumn(schema.OperandNames(field.expressions...), c.Student) {
+		if detect.ContainsColumn(schema.OperandNames(field.expressions...), c.Student) {
 			keys = append(keys, "data.columns."+field.key)
 		}
 	}
 	if len(keys) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the student's column %q is also part of %s, so datasets store the student IDs unmasked. Remove it there: "+
-		"an answer is always identified together with its student", c.Student, strings.Join(keys, " and "))
-}
-
-// containsColumn reports whether some column names include all columns of one of an expression's alternatives.
-func containsColumn(names []string, expression string) bool {
-	isMissing := func(operand string) bool {
-		return !slices.ContainsFunc(names, func(name string) bool { return isSameColumn(name, operand, nil) })
+	advice := "Remove it there"
+	if keys[0] == "data.columns.id" {
+		advice = schema.UnmaskedIDAdvice
 	}
-	return slices.ContainsFunc(schema.Alternatives(expression), func(alternative string) bool {
-		operands := slices.DeleteFunc(schema.OperandNames(alternative), func(name string) bool { return name == schema.ColumnRow })
-		return len(operands) > 0 && !slices.ContainsFunc(operands, isMissing)
-	})
+	return fmt.Sprintf("the student's column %q is also part of %s, so datasets store the student IDs unmasked. %s",
+		c.Student, strings.Join(keys, " and "), advice)
 }
 
 func (p plausibility) warnOfUnusedDates(f table.Findings) string {
@@ -87,11 +80,8 @@ func (p plausibility) warnOfScores(f table.Findings, rows int64) string {
 	c := p.s.Columns.Correct
 	switch {
 	case f.UndividedPoints:
-		fix := "Set data.columns.correct.threshold in points, or divide the scores by their maximum"
-		if f.UnusedMaximum != "" {
-			fix = fmt.Sprintf("To apply it to the fraction of the maximum, set data.columns.correct.column to '%s + %s'", c.Column, f.UnusedMaximum)
-		}
-		return fmt.Sprintf("column %q has scores above 1, so the threshold counts every answer with at least %g points as correct. %s", c.Column, c.Threshold, fix)
+		return fmt.Sprintf("column %q has scores above 1, so the threshold counts every answer with at least %g points as correct. %s",
+			c.Column, c.Threshold, p.adviseOnPoints(f))
 	case f.DividedFractions && (!p.isIncrement || rows >= minIncrementScores):
 		score, maximum, _ := strings.Cut(c.Column, schema.JoinOperator)
 		return fmt.Sprintf("the scores in %q are divided by %q, although no score exceeds 1. If they are already fractions, "+

@@ -10,18 +10,29 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// warnOfUnmatchedFilters returns a warning for each filter with values that occurred in no row. In JSON and Avro sources, a
-// misspelled column name is a likely cause. attempts is the reader of the attempt log that continues a file, or nil.
-func warnOfUnmatchedFilters(read, attempts *table.Reader) (warnings []string) {
-	for _, f := range read.UnmatchedFilters() {
-		if attempts != nil {
-			f = withoutAttemptMatches(f, attempts)
+// findUnmatchedFilters returns the filters with values that occurred in no row. attempts is the reader of the attempt log that continues
+// a file, or nil.
+func findUnmatchedFilters(read, attempts *table.Reader) []table.UnmatchedFilter {
+	all := read.UnmatchedFilters()
+	if attempts != nil {
+		for k := range all {
+			all[k] = withoutAttemptMatches(all[k], attempts)
 		}
+	}
+	return all
+}
+
+// warnOfUnmatchedFilters returns a warning for each result of findUnmatchedFilters. In JSON and Avro sources, a misspelled column name
+// is a likely cause.
+func warnOfUnmatchedFilters(read, attempts *table.Reader) (warnings []string) {
+	for _, f := range findUnmatchedFilters(read, attempts) {
 		if f.MatchedAny {
 			f.Values = slices.DeleteFunc(f.Values, func(text string) bool { return text == "" }) // a log need not have missing values
 		}
 		switch {
 		case len(f.Values) == 0:
+		case explainCaseVariant(f) != "":
+			warnings = append(warnings, explainCaseVariant(f))
 		case !f.MatchedAny:
 			warnings = append(warnings, fmt.Sprintf("no row has a value that data.filter lists for column %q: check the column and the values", f.Column))
 		case f.Field == schema.FieldStudent: // a warning must not name students
@@ -74,6 +85,8 @@ func warnOfRowSelection(c *config, rows *reading) (warnings []string) {
 	}
 	if rows.earlier == nil {
 		warnings = warnOfUnmatchedFilters(read, nil)
+	} else {
+		warnings = explainCaseVariants(read, nil)
 	}
 	if c.source.Kind == "" || c.source.IsReadInFull() {
 		return warnings

@@ -102,10 +102,10 @@ func TestImport_WarnsOfEachFilterValueThatMatchesNoRow(t *testing.T) {
 		filter jobfile.FilterSpec
 		want   string
 	}{
-		{jobfile.FilterSpec{Column: "role", Drop: []string{"staff", "Tutor"}}, `no row has \"Tutor\"`},
+		{jobfile.FilterSpec{Column: "role", Drop: []string{"staff", "tuter"}}, `no row has \"tuter\"`},
 		{jobfile.FilterSpec{Column: "role", Drop: []string{"staff", "tutor", ""}}, ""},
 		{jobfile.FilterSpec{Column: "topic", Drop: []string{"add", "mul"}}, ""},
-		{jobfile.FilterSpec{Column: "user", Drop: []string{"bob", "Cy"}}, "no row has 1 of the students"},
+		{jobfile.FilterSpec{Column: "user", Drop: []string{"bob", "cyril"}}, "no row has 1 of the students"},
 	} {
 		s := wire.ImportSettings{Name: "n", File: "log.csv", Filter: []jobfile.FilterSpec{c.filter}}
 		s.Columns = settings.Columns{Student: "user", Skill: "topic", Correct: settings.Correct{Column: "ok"}, Time: "at", SkillSeparator: ";"}

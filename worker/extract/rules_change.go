@@ -54,8 +54,13 @@ func extractAndCompareRules(ctx context.Context, q request) (wire.TaskResult, er
 // mayDiffer reports whether any change since a version of the rules can affect this kind of source. If not, the source need not be
 // reread.
 func (c *rulesCheck) mayDiffer(rules int) bool {
-	if rules >= extractVersionAt(featurelevel.TimeColumns) && c.levels.newestRules == extractVersionAt(featurelevel.UniformSources) {
-		return c.settings.Source.Kind == "kafka" // in a table, a name that these rules cannot resolve is an error
+	hasChanged := func(level int) bool {
+		return rules < extractVersionAt(level) && extractVersionAt(level) <= c.levels.newestRules
+	}
+	if rules >= extractVersionAt(featurelevel.TimeColumns) {
+		resolvesNames := c.settings.Source.Kind == "kafka" // in a table, a name that these rules cannot resolve is an error
+		foldsCase := len(unstoredFilters(c.settings.Filter, c.settings.Columns)) > 0
+		return (resolvesNames && hasChanged(featurelevel.UniformSources)) || (foldsCase && hasChanged(featurelevel.StrictReading))
 	}
 	in := c.a.Stage.Inputs
 	return in["events"] != "" || in["lookup"] != "" || c.settings.Source.Kind != settings.Attempts
@@ -162,6 +167,7 @@ func dryRun(ctx context.Context, q request, rules int, plan *string) (e *lake.Ex
 	q.levels = levelsOf(q.a)
 	q.start = start{}
 	q.leader = nil
+	q.isDryRun = true
 	r, err := extractDataset(ctx, q)
 	_, isRejected := errors.AsType[*dataplane.InputError](err)
 	switch {

@@ -6,6 +6,7 @@ import (
 
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/postgres"
+	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
 
@@ -21,7 +22,7 @@ func warnOfTableRevisions(c *config, carried carriedOver) []string {
 			"current rows. To keep first tries, read a table that has a row for each try", changed, settings.FirstRecord)}
 	}
 	key := cmp.Or(c.source.Postgres.Key, postgres.DefaultKey)
-	hasOneRowPerID := containsColumn(schema.OperandNames(columns.ID), key)
+	hasOneRowPerID := detect.ContainsColumn(schema.OperandNames(columns.ID), key)
 	if !hasRevisions(columns) || hasOneRowPerID {
 		return nil
 	}

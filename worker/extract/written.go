@@ -39,10 +39,15 @@ func writeDataset(ctx context.Context, in input, unjoined *lake.Events, keepsSpe
 	d.items = events.Items()
 	d.isOnce = events.Once
 	d.joined = events.Joined
-	d.students = func(ctx context.Context, visit func([]dataplane.Event) error) error {
+	d.students = studentsOf(events)
+	return d, nil
+}
+
+// studentsOf returns the students of a collection.
+func studentsOf(events *lake.Events) studentSource {
+	return func(ctx context.Context, visit func([]dataplane.Event) error) error {
 		return lake.EachStudentOf(ctx, events, lake.NewEvents(), func(history, _ []dataplane.Event) error { return visit(history) })
 	}
-	return d, nil
 }
 
 // datasetRecord returns the coordinator's record of a dataset.

@@ -85,11 +85,15 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 		return t, err
 	}
 	p.Inform("retraining %s@%d from %s", m.Model, m.Current.Version, data)
-	id, err := submit.Submit(ctx, p.Session, api, spec, filepath.Dir(data))
+	text, err := submit.UploadFiles(ctx, p.Session, api, spec, filepath.Dir(data))
 	if err != nil {
 		return t, err
 	}
-	j, err := submit.Follow(ctx, p.Session, api, id)
+	submitted, err := api.SubmitJob(ctx, wire.SubmitRequest{Spec: text, Reproduces: true})
+	if err != nil {
+		return t, err
+	}
+	j, err := submit.Follow(ctx, p.Session, api, submitted.ID)
 	if err != nil {
 		return t, err
 	}

@@ -193,6 +193,15 @@ class ClusterTest(unittest.TestCase):
         with self.assertRaisesRegex(cohort.JobFailed, 'column "correct": the value is not 1, 0 or a word'):
             self.model.client.train(bad, "bad", progress=False)
 
+    def test_advice_on_merged_tries_names_the_arguments_of_train(self) -> None:
+        first = self.answers.assign(order_id=self.answers.index % 50)
+        tries = pd.concat([first, first.head(40).assign(correct=lambda rows: 1 - rows["correct"])])
+        with self.assertRaises(cohort.JobFailed) as failure:
+            self.model.client.train(tries, "tries", student="Pupil", progress=False)
+        self.assertIn("set id='order_id + $row'", str(failure.exception))
+        self.assertIn("settings={'data': {'columns': {'updated': '$row'}}, 'validate': {'dupl", str(failure.exception))
+        self.model.client.train(tries, "tries", student="Pupil", id="order_id + $row", progress=False)
+
     def test_what_is_awaited_is_the_same(self) -> None:
         named = {name for name, _ in inspect.getmembers(cohort.Client, inspect.isfunction) if not name.startswith("_")}
         self.assertEqual(named - set(dir(cohort.AsyncClient)), set())

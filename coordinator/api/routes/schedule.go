@@ -99,6 +99,7 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
+	run.EarlierReading = expand.IsEarlierSchedule(run.State, q.Spec)
 	submission, err := a.expandJobFile(r.Context(), q.Spec, run)
 	if err != nil {
 		return wire.SubmitReply{}, err
@@ -109,6 +110,7 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 	}
 	s := wire.Schedule{
 		Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, Spec: q.Spec, SpecHash: hashText(q.Spec), When: spec.Schedule.Filled(),
+		StrictReading: run.ReadsStrictly(),
 	}
 	if s.Next, err = a.nextScheduledRun(s.Name, s.When); err != nil {
 		return wire.SubmitReply{}, err

@@ -293,3 +293,20 @@ func TestWaitingData_CountsRegularRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestHasStoredAnswers_CoversAPipelineAndItsFormerName(t *testing.T) {
+	v := renamedLog(t, wire.FeatureLevel).s.Read()
+	for _, c := range []struct {
+		pipeline, model, course string
+		want                    bool
+	}{
+		{"old", "", "", true},
+		{"new", rasch, "", true},
+		{"new", rasch, "latin", false},
+		{"new", "other", "", false},
+	} {
+		if got := v.HasStoredAnswers(c.pipeline, c.model, c.course); got != c.want {
+			t.Errorf("HasStoredAnswers(%q, %q, %q) = %t, want %t", c.pipeline, c.model, c.course, got, c.want)
+		}
+	}
+}

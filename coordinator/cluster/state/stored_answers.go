@@ -53,6 +53,13 @@ func (v *View) answerSet(pipeline string) *wire.LatestResult {
 	return v.latestResult(answerSetLine(pipeline))
 }
 
+// HasStoredAnswers reports whether a pipeline has stored answers, or may continue those of the pipeline that feeds its model and course.
+func (v *View) HasStoredAnswers(pipeline, model, course string) bool {
+	facts := &wire.RunFacts{Model: model, Course: course}
+	facts.Pipeline = pipeline
+	return v.answerSet(pipeline) != nil || v.findNewestSeries(pipeline) != nil || v.findFeederAnswers(facts) != nil
+}
+
 // pipelineOf returns the name of the pipeline whose stored answers a job uses.
 func pipelineOf(j *wire.Job) string {
 	if j.Role == wire.Benchmark {

@@ -65,6 +65,9 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 	}
 
 	run := expand.Run{At: c.At, Backfill: true, Level: v.Level(), State: v}
+	if s, ok := v.Schedule(nil, b.Schedule); ok {
+		run.EarlierReading = !s.StrictReading
+	}
 	c.Job, c.Stages, err = expandJob(backfillJob(b, c.At), run)
 	if err != nil {
 		c.Error = err.Error()

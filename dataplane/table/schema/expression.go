@@ -52,3 +52,8 @@ func IsWideName(name string) bool {
 func IsWide(names [NumFields]string) bool {
 	return slices.ContainsFunc(OperandNames(names[:]...), IsWideName)
 }
+
+// UnmaskedIDAdvice says how to correct an answer ID that contains the student's column. Without id_unique, the equal IDs of different
+// students would look like merged accounts.
+const UnmaskedIDAdvice = `Remove that column from data.columns.id, because an answer is always identified together with its student, ` +
+	`and set "data.columns.id_unique: false". If no column remains, remove data.columns.id instead`

@@ -16,6 +16,7 @@ const (
 	IdentityRules Rules = featurelevel.CheckedGuesses  // uses the whole identity of students and answers, and applies settings before punctuation
 	ColumnRules   Rules = featurelevel.TimeColumns     // reads numeric dates in the job's zone, and despite invalid values in their column
 	SourceRules   Rules = featurelevel.UniformSources  // resolves column names and expressions in topics and tables as in files
+	StrictRules   Rules = featurelevel.StrictReading   // filters ignore letter case; ambiguous rows are refused
 
 	// NewestRules is the zero value, which always selects the newest rules.
 	NewestRules Rules = 0

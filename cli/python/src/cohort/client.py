@@ -7,7 +7,8 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from cohort.errors import JobFailed, Unavailable
+from cohort.advice import restate_for_train
+from cohort.errors import InvalidRequest, JobFailed, Unavailable
 from cohort.exports import Exports
 from cohort.frames import check_frame, pack_frame
 from cohort.jobfile import merge_keys, section_of
@@ -111,7 +112,11 @@ class Client(Scores, Students, Exports):
             job["course"] = course
         elif not has_course_setting and self._feature_level() >= _SHARED_HISTORIES:
             job["keep_history"] = True
-        done = self.run(job, settings, progress)
+        try:
+            done = self.run(job, settings, progress)
+        except (JobFailed, InvalidRequest) as e:
+            e.args = (restate_for_train(str(e)),)
+            raise
         name = done["result"]["model"]  # settings may override register.model
         version = int(done["result"]["version"])
         if not done["result"].get("promoted", True):

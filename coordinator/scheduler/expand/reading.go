@@ -1,0 +1,59 @@
+package expand
+
+import (
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/schema"
+)
+
+// ReadsStrictly reports whether the rules of featurelevel.StrictReading apply to the run.
+func (r Run) ReadsStrictly() bool { return r.Level >= featurelevel.StrictReading && !r.EarlierReading }
+
+// keepEarlierReading implements Run.EarlierReading. The version of a stage selects its rules, and is part of its cache key.
+func keepEarlierReading(stages []wire.Stage, run Run) {
+	if run.Level < featurelevel.StrictReading || !run.EarlierReading {
+		return
+	}
+	for k := range stages {
+		if s := &stages[k]; readsData(s.Kind) {
+			s.Version = stagekind.VersionAt(s.Kind, featurelevel.StrictReading-1)
+		}
+	}
+}
+
+// IsEarlierSchedule reports whether a job file is that of a schedule without wire.Schedule.StrictReading.
+func IsEarlierSchedule(v *state.View, text string) bool {
+	for _, s := range v.Schedules(nil) {
+		if !s.StrictReading && s.Spec == text {
+			return true
+		}
+	}
+	return false
+}
+
+// CheckAnswerID rejects a job whose answer IDs contain the student's ID, because datasets store them unmasked. A pipeline with stored
+// answers passes, because another ID would lose the answers that its source no longer has.
+func CheckAnswerID(s Submission, run Run) error {
+	spec := s.Spec
+	c := spec.Data.Columns
+	readsOnlyAttempts := spec.Source.Kind == settings.Attempts && !spec.HasHistory()
+	hasMapping := slices.ContainsFunc(s.Stages, func(s wire.Stage) bool { return readsData(s.Kind) }) && !readsOnlyAttempts
+	if !run.ReadsStrictly() || !hasMapping || s.ReadsCleaned || run.usesStudyData {
+		return nil
+	}
+	if !detect.ContainsColumn(schema.OperandNames(c.ID), c.Student) {
+		return nil
+	}
+	if spec.Source.Kind != "" && run.State.HasStoredAnswers(spec.Name, spec.Register.Model, spec.Course) {
+		return nil
+	}
+	return fmt.Errorf("data.columns.id contains the student's column %q, so datasets and exports would show the student IDs unmasked. %s",
+		c.Student, schema.UnmaskedIDAdvice)
+}
