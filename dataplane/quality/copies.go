@@ -13,6 +13,7 @@ const maxCopied = 0.5
 type copyCounts struct {
 	isCounted     bool // see PartInput.CountsCopies
 	added, copied int64
+	late          int64 // added events before their student's last accepted time
 }
 
 // copyKey is what an event and its copy have in common. It omits the ID, which a reload changes.
@@ -38,6 +39,7 @@ func (c *comparer) countCopies(s *checkedStudent) {
 		isLastAccepted := from < to && to == len(accepted)
 		if added := int64(n - (to - from)); added > 0 && !isLastAccepted {
 			c.copies.added += added
+			c.copies.late += added * oneIf(to < len(accepted))
 			c.copies.copied += min(added, c.countSurplus(s, rest[:n], from, to))
 		}
 		rest = rest[n:]
@@ -73,18 +75,28 @@ func (c *comparer) countSurplus(s *checkedStudent, kept []keptEvent, from, to in
 	return surplus
 }
 
-// finding fails if most added events are copies.
-func (n copyCounts) finding() finding {
+// finding fails if most added events are copies. After a failed run, only the late events count, because later nights would otherwise
+// dilute the copies until they pass.
+func (n copyCounts) finding(followsFailure bool) finding {
 	if n.copied < minNewRows {
 		return finding{}
+	}
+	of := n.added
+	noun := "added event"
+	if followsFailure {
+		of = n.late
+		noun = "late event"
 	}
 	return finding{
 		gate:    gateRate,
 		name:    "added events that copy accepted events",
-		value:   ratioOf(n.copied, n.added),
+		value:   ratioOf(n.copied, of),
 		bound:   maxCopied,
 		notable: true,
 		text: fmt.Sprintf("%s of %s are copies of accepted events, as if rows were loaded again with new IDs",
-			groupDigits(n.copied), plural(n.added, "added event")),
+			groupDigits(n.copied), plural(of, noun)),
 	}
 }
+
+// FailsForCopies reports whether the dataset has too many copies of accepted events, once all parts are merged.
+func (c *Check) FailsForCopies() bool { return c.copies.finding(c.in.FollowsFailure).fails() }

@@ -78,3 +78,15 @@ func TestDrift_StopsOnlyIfMostAddedEventsAreCopies(t *testing.T) {
 }
 
 func markRight(e *dataplane.Event) { e.Correct = true }
+
+func TestDrift_CountsOnlyLateEventsAfterAFailedRun(t *testing.T) {
+	all := class(40, 0, 0)
+	for _, followsFailure := range []bool{false, true} {
+		in := against(export(all, night(1), everything), night(5))
+		in.FollowsFailure = followsFailure
+		r, _ := checkAgainst(t, in, reloaded(export(all, night(5), everything), night(1)))
+		if r.OK == followsFailure {
+			t.Errorf("FollowsFailure = %t: passed = %t, want %t", followsFailure, r.OK, !followsFailure)
+		}
+	}
+}

@@ -77,6 +77,7 @@ func (s *summary) merge(o *summary) {
 	s.increment.merge(&o.increment, skills)
 	s.copies.added += o.copies.added
 	s.copies.copied += o.copies.copied
+	s.copies.late += o.copies.late
 }
 
 // errSummary means that a summary is truncated, or was made by another release.
@@ -117,7 +118,7 @@ func (s *summary) transfer(c *coder) {
 		(*student).transfer(c)
 	})
 	if s.copies.isCounted {
-		transfer(c, &s.copies.added, &s.copies.copied)
+		transfer(c, &s.copies.added, &s.copies.copied, &s.copies.late)
 	}
 }
 

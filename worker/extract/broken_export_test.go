@@ -1,10 +1,13 @@
 package extract
 
 import (
+	"context"
 	"slices"
 	"testing"
 
+	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 )
 
@@ -32,6 +35,31 @@ func TestPipeline_StopsForAReloadUntilItsFileIsCorrected(t *testing.T) {
 	writeLakeFile(t, p.settings, 100_000+p.sent, recordsAsCSV(week(4)))
 	p.mustSucceed(p.runPipeline())
 	p.expectEvents(p.accepted, slices.Concat(history, week(4)))
+}
+
+func TestPipeline_KeepsStoppingForAReloadThatLaterNightsOutnumber(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	history := slices.Concat(week(1), week(2))
+	p.send(history)
+	p.mustSucceed(p.runPipeline())
+	p.send(edited(history, func(r *record) { r.ID += "b" }))
+	p.expectError(p.runPipeline(), "--set fresh=true")
+	p.send(slices.Concat(week(3), week(4), week(5)))
+	p.expectError(p.runPipeline(), "300 of 300 late events are copies")
+}
+
+func TestPipeline_TakesNoPendingErasureForACutExport(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.settings.Source.Lake.Mode = settings.LakeFull
+	leaver := edited(slices.Concat(week(3), week(4)), func(r *record) { r.Student = "leaver" })
+	p.overwrite(week(1), week(2), leaver)
+	p.mustSucceed(p.runPipeline())
+	masked := mask.New([]byte(mask.DefaultKey)).Mask("leaver")
+	p.env.Forgotten = func(context.Context) (dataplane.Forgotten, error) { return erasedPseudonym(masked), nil }
+	p.overwrite(week(1), week(2))
+	p.mustSucceed(p.runPipeline())
 }
 
 func TestPipeline_AcceptsRetriesThatANewIDTellsApart(t *testing.T) {

@@ -41,6 +41,13 @@ func (v *validation) compareWithValidated(ctx context.Context, in *quality.Input
 		return err
 	}
 	in.CountsCopies = checksCuts && tellsAnswersApartAlike(previous, e)
+	if in.CountsCopies && e.Base != "" && e.Plan != previous.Plan {
+		base, err := lake.ReadExtraction(ctx, v.env.Blobs, e.Base)
+		if err != nil && !loss.IsGone(err) {
+			return err
+		}
+		in.FollowsFailure = err == nil && base.Plan != previous.Plan // an erasure changes hashes, but not plans
+	}
 	if checksCuts && v.a.RepeatsExport {
 		in.Export = quality.ExportSize{Before: previous.Rows, Now: e.Rows}
 	}

@@ -61,7 +61,7 @@ class ClusterTest(unittest.TestCase):
 
     def test_train_shares_the_history_unless_it_gets_a_course(self) -> None:
         client = self.model.client
-        self.assertIn("keep_history: true", client.job(self.model.job)["spec"])
+        self.assertIn("keep_history: true", str(client.job(self.model.job).get("spec")))
         with mock.patch.object(client, "run", side_effect=InterruptedError) as run:
             cases: list[tuple[int, dict[str, Any], str | None]] = [
                 (30, {"course": "music"}, "music"),

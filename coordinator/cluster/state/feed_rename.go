@@ -125,10 +125,14 @@ func (v *View) findOtherFeeder(facts *wire.RunFacts) lastReading {
 }
 
 // startRenamedBaseline gives a new schedule the drift baseline of the pipeline that it replaces, even if neither has stored answers.
-// No other job needs the baseline, because only a schedule can take over without a promotion.
+// Only a schedule can take over without a promotion. A full export needs the baseline too, because it continues no stored answers.
 func (t *tx) startRenamedBaseline(j *wire.Job) {
 	validate := t.stage(j.ID, validateStage)
-	if validate == nil || t.schedule(j.Name) == nil || t.latestResult(validate.Line) != nil {
+	if validate == nil || t.latestResult(validate.Line) != nil {
+		return
+	}
+	isFullExport := t.level() >= featurelevel.CutExports && t.view().fullExportOf(j.ID) != fullExport{}
+	if t.schedule(j.Name) == nil && !isFullExport {
 		return
 	}
 	facts := t.view().storedFacts(j.ID)

@@ -24,6 +24,7 @@ type fedRun struct {
 	regularData          bool // the experiment overrides nothing under source, data or mask
 	declines             bool // the worker finds that another pipeline's answers do not fit
 	lost                 int64
+	mode                 string // of the lake
 }
 
 // continuation says what a run has started from, and which pipeline feeds the model afterwards.
@@ -32,9 +33,9 @@ type continuation struct{ Base, Stored, Baseline, Feeder string }
 // fedSubmission returns a run with the stages that the feed depends on.
 func (l *log) fedSubmission(r fedRun) wire.SubmitJob {
 	l.t.Helper()
-	const file = "name: %s\nkind: pipeline\nsource: {kind: lake, lake: {url: /logs}}\nregister: {model: rasch}\n%s"
+	const file = "name: %s\nkind: pipeline\nsource: {kind: lake, lake: {url: /logs, mode: %q}}\nregister: {model: rasch}\n%s"
 	name, _, _ := strings.Cut(r.id, "-")
-	s, err := expand.Submit(fmt.Sprintf(file, name, r.keys), expand.Run{At: l.now, Level: l.s.Read().Level(), Backfill: r.backfill})
+	s, err := expand.Submit(fmt.Sprintf(file, name, r.mode, r.keys), expand.Run{At: l.now, Level: l.s.Read().Level(), Backfill: r.backfill})
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -307,6 +308,17 @@ func TestHasStoredAnswers_CoversAPipelineAndItsFormerName(t *testing.T) {
 	} {
 		if got := v.HasStoredAnswers(c.pipeline, c.model, c.course); got != c.want {
 			t.Errorf("HasStoredAnswers(%q, %q, %q) = %t, want %t", c.pipeline, c.model, c.course, got, c.want)
+		}
+	}
+}
+
+func TestRename_KeepsTheBaselineOfAFullExportWithoutASchedule(t *testing.T) {
+	for level, want := range map[int]string{featurelevel.CutExports - 1: "", featurelevel.CutExports: "old-1"} {
+		l := registryAt(t, level)
+		l.runFed(fedRun{id: "old-1", mode: "full"})
+		l.forceInTurn(1)
+		if got := l.runFed(fedRun{id: "new-1", mode: "full", declines: true}).Baseline; got != want {
+			t.Errorf("level %d: baseline = %q, want %q", level, got, want)
 		}
 	}
 }
