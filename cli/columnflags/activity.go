@@ -9,7 +9,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"cohort/cli/upload"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
@@ -22,7 +21,7 @@ const activitySurveyKey = "activity survey"
 
 // refineActivityColumns reads a whole xAPI or Caliper log, and adapts the guessed columns to all its records. It ignores read
 // errors, because the import reports them.
-func refineActivityColumns(c *cli.Context, path string, header []string, columns *jobfile.Columns) {
+func refineActivityColumns(c *cli.Context, path string, log decode.File, header []string, columns *jobfile.Columns) {
 	survey := detect.NewActivitySurvey(header)
 	if survey == nil {
 		return
@@ -30,10 +29,6 @@ func refineActivityColumns(c *cli.Context, path string, header []string, columns
 	info, err := os.Stat(path)
 	if err != nil || (!info.IsDir() && !info.Mode().IsRegular()) {
 		return // a pipe can be read only once
-	}
-	log, err := upload.LocalLog(c.Context, path)
-	if err != nil {
-		return
 	}
 	_, _ = decode.Batches(c.Context, []decode.File{log}, survey.Names(), false, func(b *decode.Batch) error {
 		var v schema.Values
@@ -61,13 +56,17 @@ func ActivityKinds(c *cli.Context, log decode.File, activity, result string) []s
 func SampleValues(ctx context.Context, log decode.File, column, required string) []string {
 	seen := map[string]bool{}
 	names := [schema.NumFields]string{schema.FieldSkill: column, schema.FieldCorrect: required}
-	_ = log.Scan(ctx, names, func(_ int64, v *schema.Values) error { // the import reports any error
-		text := strings.Trim(v[schema.FieldSkill], " "+value.ListSeparator)
-		if !value.Missing(text) && (required == "" || v[schema.FieldCorrect] != "") {
-			seen[text] = true
-		}
-		if len(seen) > 1 {
-			return decode.ErrEnough
+	_, _ = decode.Batches(ctx, []decode.File{log}, names, false, func(b *decode.Batch) error { // the import reports any error
+		var v schema.Values
+		for k := range b.N {
+			b.Values(k, &v)
+			text := strings.Trim(v[schema.FieldSkill], " "+value.ListSeparator)
+			if !value.Missing(text) && (required == "" || v[schema.FieldCorrect] != "") {
+				seen[text] = true
+			}
+			if len(seen) > 1 {
+				return decode.ErrEnough
+			}
 		}
 		return nil
 	})

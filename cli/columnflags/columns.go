@@ -2,6 +2,7 @@
 package columnflags
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -46,6 +47,11 @@ func DataOf(p *session.Session, c *cli.Context, path string) (jobfile.DataSpec, 
 	}
 	s.Events = filepath.Clean(path)
 	s.FitPresetLookup()
+	encoding, err := GivenEncoding(c)
+	if err != nil {
+		return s, err
+	}
+	s.Encoding = cmp.Or(encoding, s.Encoding)
 	given := SetColumns(c, &s.Columns)
 	if c.String("preset") != "" || given == len(columnFields(&s.Columns)) || jobfile.Stored(path) {
 		return s, nil
@@ -54,13 +60,20 @@ func DataOf(p *session.Session, c *cli.Context, path string) (jobfile.DataSpec, 
 	if err != nil {
 		return s, err
 	}
+	log.Encoding = s.Encoding
 	found, err := decode.Inspect(c.Context, log, givenColumns(c))
 	if err != nil {
 		return s, err
 	}
 	header := found.Header
-	s.Columns = detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { SetColumns(c, columns) })
-	refineActivityColumns(c, path, header, &s.Columns)
+	guess := func(header []string) jobfile.Columns {
+		return detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { SetColumns(c, columns) })
+	}
+	if err := decode.CheckGuess(log, header, guess); err != nil {
+		return s, err
+	}
+	s.Columns = guess(header)
+	refineActivityColumns(c, path, log, header, &s.Columns)
 	isMatrix := c.IsSet("student") && s.Columns.Correct.Column == "" && detect.WideHint(header) != ""
 	if wide, ok := detect.GuessWide(header); ok || isMatrix || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
 		s.Layout = jobfile.Wide
@@ -69,14 +82,20 @@ func DataOf(p *session.Session, c *cli.Context, path string) (jobfile.DataSpec, 
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !c.IsSet("student") {
 		// Guess the student column from its values, but only for a single file. In a directory, the guess could pick a
 		// column that just numbers the rows of each file, so the import prints a warning instead.
-		s.Columns.Student = table.GuessStudent(c.Context, decode.LocalFile(path), header, s.Columns)
+		s.Columns.Student = table.GuessStudent(c.Context, log, header, s.Columns)
 	}
 	SetColumns(c, &s.Columns)
 	if s.Layout == "" && checkDetected(s, found) != nil {
 		guessSequences(c, log, header, &s)
 	}
 	detectScores(p, c, log, header, &s)
-	return s, checkDetected(s, found)
+	if err := checkDetected(s, found); err != nil {
+		return s, cmp.Or(log.CheckNames(header...), err)
+	}
+	if s.Layout == jobfile.Wide { // any column may be a question
+		return s, log.CheckNames(header...)
+	}
+	return s, log.CheckNames(s.Columns.Student)
 }
 
 // checkDetected returns an error that lists every required column that was neither detected nor given by a flag.

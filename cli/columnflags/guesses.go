@@ -25,6 +25,14 @@ func setsKey(c *cli.Context, wanted string) bool {
 	})
 }
 
+// GivenEncoding returns the value of data.encoding that --set gives, or "". The header cannot be read without it.
+func GivenEncoding(c *cli.Context) (string, error) {
+	data := jobfile.DefaultSpec().Data
+	data.Events = upload.NeutralName
+	data, err := overrideData(c, data, "data.encoding=")
+	return data.Encoding, err
+}
+
 // isGiven reports whether the user has chosen a field's column, with its flag or with --set.
 func isGiven(c *cli.Context, field string) bool {
 	return c.IsSet(field) || setsKey(c, "data.columns."+field)
@@ -80,7 +88,6 @@ func detectScores(p *session.Session, c *cli.Context, log decode.File, header []
 	if err != nil || effective.Layout != "" {
 		return // the caller reports invalid settings
 	}
-	log.Encoding = effective.Encoding
 	scores := table.DetectScores(c.Context, log, header, effective.Columns)
 	s.Columns.Correct.Column = scores.Column
 	s.Filter = append(s.Filter, scores.Filter...)
@@ -119,11 +126,16 @@ func dropUngradedOutcomes(c *cli.Context, header []string, correct *settings.Cor
 
 // withDataOverrides returns a data section after the --set flags that concern it.
 func withDataOverrides(c *cli.Context, s jobfile.DataSpec) (jobfile.DataSpec, error) {
+	return overrideData(c, s, "data.")
+}
+
+// overrideData returns a data section after the --set flags that begin with prefix.
+func overrideData(c *cli.Context, s jobfile.DataSpec, prefix string) (jobfile.DataSpec, error) {
 	spec := jobfile.DefaultSpec()
 	spec.Kind = "import"
 	spec.Name = upload.NeutralName
 	spec.Data = s
-	overrides := slices.DeleteFunc(slices.Clone(c.StringSlice("set")), func(set string) bool { return !strings.HasPrefix(set, "data.") })
+	overrides := slices.DeleteFunc(slices.Clone(c.StringSlice("set")), func(set string) bool { return !strings.HasPrefix(set, prefix) })
 	spec, err := checkSpec(spec, overrides...)
 	return spec.Data, err
 }

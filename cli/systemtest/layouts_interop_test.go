@@ -22,7 +22,7 @@ func TestInteropLayouts_GiveTheSameDatasetID(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir, args := filepath.Join(root, name), []string{"-o", "json", "--addr", url}
 			for key, value := range layouts[name] {
-				if key != "layout" {
+				if key != "layout" && key != "encoding" {
 					key = "columns." + key
 				}
 				args = append(args, "--set", "data."+key+"="+value)

@@ -79,7 +79,8 @@ type DataSpec struct {
 	// Layout specifies what a row contains. By default a row is one answer. With `sequences`, each column holds a list of
 	// answers. With `wide`, a row is one student and each question has a column.
 	Layout string `yaml:"layout,omitempty" json:"layout,omitempty"`
-	// Encoding is the character encoding of text files, such as `windows-1251`. Default: detected.
+	// Encoding is the character encoding of all text files without a byte-order mark, including lookup and fold files, such as
+	// `windows-1252` for Western Excel. One mapped value that is not valid UTF-8 fails the run. Default: `utf-8`.
 	Encoding string `yaml:"encoding,omitempty" json:"encoding,omitempty"`
 	// Lookup names a second file with one row per item, or per item and skill. Some of its columns are joined to the events.
 	Lookup LookupSpec `yaml:"lookup,omitempty" json:"lookup,omitzero"`

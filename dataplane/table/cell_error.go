@@ -45,14 +45,14 @@ func (m *Mapper) explain(fault *schema.Fault, v *schema.Values) string {
 	return schema.EndSentence(text) + fmt.Sprintf(" The value is %q", clipWords(cell))
 }
 
-// advise suggests a setting that would handle the rejected cell of field f. It returns "" if no advice on encodings or
+// advise suggests a setting that would handle the rejected cell of field f. It returns "" if no advice on invalid text or
 // answers applies and reason already names a setting.
 func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 	key := "data." + schema.FieldKeys()[f]
 	mayBePoints := literal.IsNumber(strings.Replace(cell, ",", ".", 1)) && cell[0] != '-'
 	switch {
 	case !utf8.ValidString(cell):
-		return "for a text file, set data.encoding, such as windows-1252"
+		return "correct the value in the source" // a text file has failed earlier, and no other source has an encoding
 	case f == schema.FieldCorrect && mayBePoints && m.c.Correct.Right == "":
 		return "if the values are points, set data.columns.correct.threshold to the minimum for a correct answer"
 	case f == schema.FieldCorrect && m.c.Correct.Threshold > 1 && m.dividesScores():

@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 
 	"cohort/dataplane"
@@ -57,8 +56,6 @@ func savedForms(t *testing.T) map[string]string {
 		"empty last columns": with("\n", ",,\n"),
 		"header in capitals": strings.ToUpper(rows[0]) + "\n" + strings.Join(rows[1:], "\n"),
 		"header with spaces": with("user,item", " User , item "),
-		"Latin-1":            encoded(t, charmap.ISO8859_1.NewEncoder(), plainLog),
-		"Windows-1252":       encoded(t, charmap.Windows1252.NewEncoder(), plainLog),
 		"UTF-16":             encoded(t, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder(), with(",", "\t")),
 		"gzip":               packed(t, func(w io.Writer) (io.WriteCloser, error) { return gzip.NewWriter(w), nil }),
 		"zstd":               packed(t, func(w io.Writer) (io.WriteCloser, error) { return zstd.NewWriter(w) }),

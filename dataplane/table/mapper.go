@@ -24,7 +24,7 @@ import (
 // A Mapper converts rows to events with masked students. It is not safe for concurrent use.
 type Mapper struct {
 	Rules schema.Rules // version of the parsing rules; set it before the first row
-	// Encoding is the character encoding of text files. If it is empty, the encoding is detected.
+	// Encoding is the character encoding of text files without a byte-order mark. If it is empty, they are UTF-8.
 	Encoding string
 	// Sequences is true if each row of a file holds a list of answers.
 	Sequences bool

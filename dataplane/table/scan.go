@@ -49,6 +49,9 @@ func Check(ctx context.Context, f decode.File, m *Mapper, rows int64) error {
 
 // takeBatch passes the rows of a batch to the mapper.
 func (r *Reader) takeBatch(b *decode.Batch) error {
+	if b.Undecodable != nil {
+		return b.Undecodable
+	}
 	if b.First == 1 { // the batch begins a file
 		r.beginFile(b.File)
 		r.beginColumns(b.Again, b.Semicolons)

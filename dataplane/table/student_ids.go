@@ -22,7 +22,7 @@ import (
 // form matches no student.
 func MaskStudent(masker *mask.Masker, id string) (string, error) {
 	if !utf8.ValidString(id) {
-		return "", errors.New("the text is not UTF-8")
+		return "", errors.New("the text is not UTF-8: " + decode.SaveAsUTF8)
 	}
 	id = value.Name(id)
 	if id == "" {

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"cohort/dataplane"
+	"cohort/dataplane/format/csv"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
@@ -69,6 +70,7 @@ type idLister struct {
 	isJoined     bool // an ID consists of several columns, so no word equals it
 	skipsNumbers bool // numbers outside the student column are not IDs
 	isIncomplete bool // some students are unknown
+	undecodable  int  // number of calls of visitReadings
 
 	students recentSet[account]
 	words    recentSet[string]
@@ -95,7 +97,6 @@ func (l *idLister) addStudent(id, site string) {
 	if len(id)+len(site) <= maxCachedBytes {
 		l.students.add(account{strings.Clone(id), strings.Clone(site)})
 	}
-	l.isIncomplete = l.isIncomplete || !utf8.ValidString(id)
 	l.visitSpellings(id, FromColumn)
 	name := strings.TrimSpace(id)
 	if site == "" {
@@ -114,9 +115,28 @@ func (l *idLister) visitSpellings(id string, from IDSource) {
 	if id == "" {
 		return
 	}
+	if !utf8.ValidString(id) {
+		l.visitReadings(id, from)
+		return
+	}
 	l.visit(id, from)
 	if normal := value.ID(withoutExponent(value.Name(id))); normal != id {
 		l.visit(normal, from)
+	}
+}
+
+// maxUndecodable limits the time of visitReadings, which costs as much as some hundred other IDs, to a few seconds per file.
+const maxUndecodable = 1 << 16
+
+// visitReadings visits an ID that is not UTF-8 in each encoding that it may have.
+func (l *idLister) visitReadings(id string, from IDSource) {
+	l.undecodable++
+	if l.undecodable > maxUndecodable {
+		l.isIncomplete = true
+		return
+	}
+	for _, reading := range csv.Readings(id) {
+		l.visitSpellings(reading, from)
 	}
 }
 

@@ -67,8 +67,10 @@ func checkFiles(ctx context.Context, spec *jobfile.Spec, dir string) error {
 	m.Sequences = spec.Data.Layout == jobfile.Sequences
 	m.SetFilters(spec.Data.Filter)
 	if lookup := paths["data.lookup.file"]; lookup != "" {
+		file := decode.LocalFile(lookup)
+		file.Encoding = spec.Data.Encoding
 		var err error
-		if m.Lookup, err = table.ReadLookup(ctx, decode.LocalFile(lookup), spec.Data.Lookup, spec.Data.Columns); err != nil {
+		if m.Lookup, err = table.ReadLookup(ctx, file, spec.Data.Lookup, spec.Data.Columns); err != nil {
 			return err
 		}
 	}

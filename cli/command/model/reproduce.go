@@ -22,7 +22,7 @@ type reproduction struct {
 	Weights    string `json:"weights_sha256"` // hash of the registered weights
 	Job        string `json:"job"`            // ID of the retraining job
 	Why        string `json:"why,omitempty"`  // reason why the version was not reproduced
-	// StoredDataset is true if the source no longer had the training data, so the stored dataset was used.
+	// StoredDataset is true if the training data had expired or needed data.encoding, so the stored dataset was used.
 	StoredDataset bool `json:"stored_dataset,omitempty"`
 }
 
@@ -67,7 +67,7 @@ func (p *program) reproduceModel(c *cli.Context) error {
 	} else if r.Reproduced && !p.Quiet {
 		p.Printf("%s is reproduced: job %s produced the same weights, sha256:%s\n", modelref.RefOf(&v.ModelVersion), j.ID, r.Weights)
 		if r.StoredDataset {
-			p.Printf("the source no longer has all of the training data, so the stored dataset was used instead\n")
+			p.Printf("the source no longer has all of the training data in a readable form, so the stored dataset was used instead\n")
 		}
 	}
 	return reproductionError(modelref.RefOf(&v.ModelVersion), j)

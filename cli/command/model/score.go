@@ -155,6 +155,8 @@ func (p *program) readAsTrained(c *cli.Context, api *client.Client, v *wire.Mode
 	asTrained := trained.Data.WithoutSkillNames()
 	namesColumns := slices.ContainsFunc(columnflags.ColumnFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) })
 	asTrained.Columns.Groups = nil
+	encoding, _ := columnflags.GivenEncoding(c) // the submission reports an invalid value
+	asTrained.Encoding = cmp.Or(encoding, asTrained.Encoding)
 	if err == nil && !namesColumns && p.copyTrainedMapping(c.Context, &spec.Data, asTrained) {
 		return nil
 	}

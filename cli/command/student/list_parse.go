@@ -1,7 +1,6 @@
 package student
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"io"
@@ -60,7 +59,7 @@ func parseStudentList(ctx context.Context, name string, data []byte, column stri
 		return list, list.addLines(name, lines)
 	}
 	open := func(context.Context) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil }
-	return list, list.addTable(ctx, decode.File{Name: name, Open: open, SingleTable: true})
+	return list, list.addTable(ctx, decode.File{Name: name, Open: open, SingleTable: true, FixedEncoding: true})
 }
 
 // singleCell matches a line with one quoted or unquoted cell. Spreadsheets may add empty cells.
@@ -68,8 +67,7 @@ var singleCell = regexp.MustCompile(`^([\s,;]*)(?:"((?:[^"]|"")*)"|([^",;\x00-\x
 
 // splitSingleColumn returns the non-empty lines. ok is false unless data is text with a single column.
 func splitSingleColumn(data []byte) (lines []listLine, ok bool) {
-	decoded, _ := csv.ToUTF8(bufio.NewReader(bytes.NewReader(data)), "")
-	text, err := io.ReadAll(decoded)
+	text, err := io.ReadAll(csv.ToUTF8(bytes.NewReader(data), ""))
 	if err != nil {
 		return nil, false
 	}
@@ -158,8 +156,14 @@ func (l *studentList) addTable(ctx context.Context, file decode.File) error {
 		if err != nil {
 			return err
 		}
+		if err := decode.CheckGuess(file, header, findStudentColumn); err != nil {
+			return err
+		}
 		l.column = findStudentColumn(header)
 		if l.column == "" {
+			if err := file.CheckNames(header...); err != nil {
+				return err
+			}
 			return exitcode.Usagef("%s: cannot tell which column has the student IDs. The first row has: %s. If this row is the header, pass "+
 				"--column COLUMN. Otherwise insert a row above it, with \"student\" over the IDs", file.Name, quoteFirstNames(header))
 		}

@@ -107,13 +107,21 @@ func (p *program) eachStudentID(c *cli.Context, visit func(id string) error) err
 // scanStudentColumn calls visit with each value of a file's column. An empty column name selects the student column.
 func scanStudentColumn(ctx context.Context, path, column string, visit func(id string) error) error {
 	file := decode.LocalFile(path)
+	file.FixedEncoding = true
 	if column == "" {
 		header, err := decode.Header(ctx, file)
 		if err != nil {
 			return err
 		}
-		column = detect.GuessColumns(header).Student
+		guess := func(header []string) string { return detect.GuessColumns(header).Student }
+		if err := decode.CheckGuess(file, header, guess); err != nil {
+			return err
+		}
+		column = guess(header)
 		if column == "" {
+			if err := file.CheckNames(header...); err != nil {
+				return err
+			}
 			return exitcode.Usagef("%s: cannot detect the student column: pass --column COLUMN. The file has these columns: %s",
 				file.Name, strings.Join(header, ", "))
 		}

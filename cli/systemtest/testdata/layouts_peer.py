@@ -41,7 +41,7 @@ def copy(query: str, to: Path, options: str) -> None:
 for ending in ("csv", "csv.gz", "csv.bz2", "csv.xz", "zip"):
     log.to_csv(directory(f"pandas-{ending}") / f"log.{ending}", index=False)
 log.to_csv(directory("pandas-tsv-utf16") / "log.tsv", sep="\t", encoding="utf-16")
-log.to_csv(directory("pandas-semicolons") / "log.txt", sep=";", encoding="cp1252", index=False)
+log.to_csv(directory("pandas-semicolons", encoding="windows-1252") / "log.txt", sep=";", encoding="cp1252", index=False)
 log.to_json(directory("pandas-json-lines") / "log.jsonl", orient="records", lines=True, date_format="iso")
 log.to_json(directory("pandas-json-list") / "log.json", orient="records", date_format="iso")
 log.to_json(directory("pandas-json-object") / "log.json", orient="table", indent=2)

@@ -25,7 +25,7 @@ func impliedDefaults() map[string]any {
 		"data.columns.time_format":  Auto,
 		"data.columns.time_unit":    Auto,
 		"data.columns.time_zone":    "UTC",
-		"data.encoding":             Auto,
+		"data.encoding":             "utf-8",
 		"data.layout":               "one answer per row",
 		"features.gap":              "30m",
 		"features.recent":           json.Number("10"),

@@ -1,7 +1,6 @@
 package csv_test
 
 import (
-	"bufio"
 	"bytes"
 	stdcsv "encoding/csv"
 	"errors"
@@ -102,8 +101,7 @@ func TestRecognise_DetectsDialect(t *testing.T) {
 
 // toUTF8 converts the whole input to UTF-8.
 func toUTF8(in io.Reader, name string) (string, error) {
-	text, _ := csv.ToUTF8(bufio.NewReader(in), name)
-	all, err := io.ReadAll(text)
+	all, err := io.ReadAll(csv.ToUTF8(in, name))
 	return string(all), err
 }
 
@@ -126,7 +124,7 @@ func TestEncoding_ConvertsTextToUTF8(t *testing.T) {
 	}
 	wide := encode(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder())
 	for name, encoded := range map[string]string{
-		"UTF-8": text, "UTF-8 with a mark": "\uFEFF" + text, "Windows-1252": encode(charmap.Windows1252.NewEncoder()),
+		"UTF-8": text, "UTF-8 with a mark": "\uFEFF" + text,
 		"UTF-16": wide, "UTF-16 big": encode(unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewEncoder()),
 	} {
 		ascii := strings.Repeat("ascii only\n", 5000)
@@ -147,8 +145,13 @@ func TestEncoding_ConvertsTextToUTF8(t *testing.T) {
 	if got, err := toUTF8(strings.NewReader(russian), "windows-1251"); got != "Сложение,1\n" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if _, err := toUTF8(strings.NewReader(russian), ""); !errors.Is(err, csv.ErrEncoding) {
-		t.Errorf("another code page: %v", err)
+	for _, name := range []string{"", "utf-8"} {
+		if got, err := toUTF8(strings.NewReader(russian), name); got != russian {
+			t.Errorf("encoding %q: got %q, %v, want the bytes unchanged", name, got, err)
+		}
+	}
+	if got, err := toUTF8(strings.NewReader("\uFEFF"+text), "windows-1251"); got != text {
+		t.Errorf("a mark and a name: got %q, %v, want %q", got, err, text)
 	}
 }
 

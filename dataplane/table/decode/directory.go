@@ -88,6 +88,7 @@ func newDirectoryReader(ctx context.Context, dir *File, names [schema.NumFields]
 		f.skipped = dir.skipped
 		f.sequences = dir.sequences
 		f.RawPoints = dir.RawPoints
+		f.FixedEncoding = dir.FixedEncoding
 		if f.Encoding == "" {
 			f.Encoding = dir.Encoding
 		}

@@ -2,67 +2,135 @@ package decode
 
 import (
 	"bufio"
-	"io"
-	"math"
+	"bytes"
+	"reflect"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"cohort/dataplane/format/csv"
+	"golang.org/x/text/encoding/charmap"
+
+	"cohort/dataplane"
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
 
-// toUTF8 returns a reader that converts in to UTF-8, and a function that reports the detected encoding. Free text, such
-// as feedback, often has corrupt characters. Under the current rules, they cause an error only if they may affect a
-// column that is read.
-func (f *File) toUTF8(in *bufio.Reader) (text io.Reader, encoding func() string) {
-	switch {
-	case f.Rules.Before(schema.FormRules):
-		if startsWith(in, "\uFEFF") {
-			_, _ = in.Discard(len("\uFEFF")) // cannot fail because the bytes are buffered
-		}
-		return in, func() string { return "" }
-	case f.Rules.Before(schema.CheckedRules):
-		return csv.ToUTF8(in, f.Encoding)
+// Text is UTF-8, unless a byte-order mark or File.Encoding says otherwise. Free text, such as feedback, often has other bytes, so
+// they are an error only where they affect the result. That error concerns the whole file: rejecting single rows would lose all
+// students or skills with an accent in their names.
+
+// EncodingError is the *InputError of a text file that needs another encoding.
+type EncodingError struct{ *dataplane.InputError }
+
+// Unwrap returns the *InputError.
+func (e EncodingError) Unwrap() error { return e.InputError }
+
+// SaveAsUTF8 is the advice for a file whose encoding cannot be set.
+const SaveAsUTF8 = `save the file as UTF-8 ("CSV UTF-8" in Excel)`
+
+const westernExample = "windows-1252 for Western Excel"
+
+// encodingError adds advice to the text of an error. example suggests a value of data.encoding.
+func (f *File) encodingError(err dataplane.InputError, example string) error {
+	err.Text += ": " + SaveAsUTF8
+	if !f.FixedEncoding {
+		err.Text += ", or set data.encoding, such as " + example + ". The key applies to all of the job's files"
 	}
-	return csv.ToUTF8Lenient(in, f.Encoding)
+	return EncodingError{&err}
 }
 
-// encodingGuess tracks whether the result depends on the encoding of a text.
-type encodingGuess struct {
-	encoding func() string // returns the encoding detected so far
-	matters  bool          // a cell that was read is not ASCII
-}
-
-// checkEncoding returns an error if the file's encoding is unknown and affects the result. The encoding affects the
-// result once the cells of this call, or of an earlier call, contain non-ASCII text.
-func (f *File) checkEncoding(cells []byte) error {
-	g := f.guess
-	if g == nil || f.Rules.Before(schema.CheckedRules) {
+// checkNotUTF16 returns an error if the first character of a text has a zero byte.
+func (f *File) checkNotUTF16(text *bufio.Reader) error {
+	head, _ := text.Peek(2) // any error recurs when the file is read
+	if bytes.Count(head, []byte{0}) != 1 {
 		return nil
 	}
-	g.matters = g.matters || !csv.IsASCII(cells)
-	if g.matters && g.encoding() == csv.UnknownEncoding {
-		return f.textError(0, csv.ErrEncoding)
+	example := "utf-16le"
+	if head[0] == 0 {
+		example = "utf-16be"
+	}
+	const reason = "a NUL byte: this is no text file, or it is UTF-16 without a byte-order mark"
+	return f.encodingError(dataplane.InputError{File: f.Name, Text: reason}, example)
+}
+
+// checkCells returns an error for the first cell of a batch that is not UTF-8. It does not show the cell, which may name a student.
+func (w *batchBuilder) checkCells(b *Batch) error {
+	for at := range b.N * b.width {
+		if !utf8.ValidString(b.text[b.bounds[at]:b.bounds[at+1]]) {
+			column := w.s.names[b.mapping.fieldOf(at%b.width)]
+			err := dataplane.InputError{File: b.Place(at / b.width), Column: column, Text: "the text is not UTF-8"}
+			return w.file.encodingError(err, westernExample)
+		}
 	}
 	return nil
 }
 
-// checkHeaderEncoding is like checkEncoding, but for a header. The encoding of the column names matters only if they
-// name the questions of a wide table, or if a mapped column is not found.
+// fieldOf returns the first field that uses a cell of a row.
+func (m *mapping) fieldOf(cell int) schema.Field {
+	isCell := func(o operand) bool { return o.kind == fromCell && o.cell == cell }
+	for _, e := range m.fields {
+		if slices.ContainsFunc(slices.Concat(e.operands, slices.Concat(e.alternatives...)), isCell) {
+			return e.field
+		}
+	}
+	return schema.FieldCorrect // the score of a wide table has no operand
+}
+
+// CheckNames returns an error if one of the column names is not UTF-8.
+func (f *File) CheckNames(names ...string) error {
+	if utf8.ValidString(strings.Join(names, ",")) {
+		return nil
+	}
+	return f.encodingError(dataplane.InputError{File: f.Name, Text: "the header is not UTF-8"}, westernExample)
+}
+
+// CheckGuess returns an error if the columns that guess finds in a header depend on its unknown encoding. All names that package
+// detect knows, such as Schüler, can be written in Windows-1252.
+func CheckGuess[T any](f File, header []string, guess func(header []string) T) error {
+	err := f.CheckNames(header...)
+	if err == nil {
+		return nil
+	}
+	western := make([]string, len(header))
+	for k, name := range header {
+		western[k], _ = charmap.Windows1252.NewDecoder().String(name) // accepts all bytes
+	}
+	if reflect.DeepEqual(guess(header), guess(western)) {
+		return nil
+	}
+	return err
+}
+
+// checkHeaderEncoding returns an error if a name that is not UTF-8 may belong to a mapped column, or to a question of a wide table.
 func (f *File) checkHeaderEncoding(header []string, names [schema.NumFields]string) error {
-	if f.guess == nil {
+	isPlainNote := f.member != nil && len(header) < 2
+	if !f.isText || isPlainNote {
 		return nil
 	}
-	score := f.headerScorer(names)
-	if score(header) == math.MaxInt { // all mapped columns were found
-		return nil
+	isUnmatched := func(name string) bool {
+		return utf8.RuneCountInString(name) < len(name) && detect.MatchColumn(name, header) < 0
 	}
-	return f.checkEncoding([]byte(strings.Join(header, "")))
+	own := f.ownNames(names)
+	findsQuestions := names[schema.FieldCorrect] == settings.ScoreColumn && detect.HasNames(header, own)
+	if findsQuestions || slices.ContainsFunc(schema.OperandNames(own[:]...), isUnmatched) {
+		return f.CheckNames(header...)
+	}
+	return nil
+}
+
+// withStrayBytes reverses the replacement of invalid bytes in JSON, so that the checks of this file apply. The bytes themselves are lost.
+func withStrayBytes(texts []string) []string {
+	texts = slices.Clone(texts)
+	for k, text := range texts {
+		texts[k] = strings.ReplaceAll(text, string(utf8.RuneError), "\xff")
+	}
+	return texts
 }
 
 // replaceStrayBytes replaces the bytes of a JSON object that are not UTF-8, so that its other values can be read.
-func (f *File) replaceStrayBytes(object string) (text string, replaced bool) {
-	if f.Rules.Before(schema.CheckedRules) || utf8.ValidString(object) {
+func replaceStrayBytes(object string) (text string, replaced bool) {
+	if utf8.ValidString(object) {
 		return object, false
 	}
 	return strings.ToValidUTF8(object, string(utf8.RuneError)), true

@@ -16,8 +16,8 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// File is an input file, either uploaded by a client or stored in a lake. Its format, compression and encoding are
-// detected from its content.
+// File is an input file, either uploaded by a client or stored in a lake. Its format and compression are detected from its
+// content.
 type File struct {
 	Name string // used in messages and as the value of $file; Hive partition directories such as skill=7/ become columns
 	// Open returns a reader at the start of the file. It is called again if a column must be reread to interpret an
@@ -25,8 +25,11 @@ type File struct {
 	Open func(ctx context.Context) (io.ReadCloser, error)
 	// OpenParts, if set, opens the file for random access, so that only the needed columns of a Parquet file are read.
 	OpenParts func(ctx context.Context) (Parts, error)
-	Encoding  string       // character encoding; detected if empty
+	Encoding  string       // character encoding of text without a byte-order mark; UTF-8 if empty
 	Rules     schema.Rules // version of the parsing rules; see table.Mapper.Rules
+
+	// FixedEncoding means that data.encoding has no effect on the file, so errors do not suggest that key.
+	FixedEncoding bool
 
 	// RawPoints keeps the scores of a wide table as points, even if the column names state the maximum points.
 	RawPoints bool
@@ -46,8 +49,8 @@ type File struct {
 	Keys     [schema.NumFields]string // job file keys that name the columns, for messages; the default is data.columns
 	names    [schema.NumFields]string // all mapped columns; set only while ColumnScanner rereads a single column
 	shape    *jsonShape               // structure of a JSON file, once it is known
-	guess    *encodingGuess           // encoding of the text being read; nil if the file is not text
 
+	isText         bool // the file is being read as text, which has an encoding
 	isRecord       bool // the rows come from a table or topic, and so have no virtual columns; see BindRecords
 	sequences      bool // each row holds a list of answers; see table.Mapper.Sequences
 	skipsMalformed bool // Scan skips invalid rows, so that they do not affect the detected format of the times
@@ -90,6 +93,9 @@ func Batches(ctx context.Context, files []File, names [schema.NumFields]string, 
 // Scan calls visit with the values of the named columns in each row. An invalid row ends the scan with an *InputError.
 func (f *File) Scan(ctx context.Context, names [schema.NumFields]string, visit func(row int64, v *schema.Values) error) error {
 	visitRows := func(b *Batch) error {
+		if b.Undecodable != nil {
+			return b.Undecodable
+		}
 		var v schema.Values
 		for k := range b.N {
 			fault := b.Faults[k]

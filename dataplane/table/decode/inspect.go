@@ -33,16 +33,13 @@ func (f *File) deliverHeader(names []string) error {
 }
 
 // describeText describes the detected format of a text file.
-func describeText(found csv.Found, encoding string) string {
+func describeText(found csv.Found) string {
 	separators := map[byte]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}
 	name := separators[found.Separator]
 	if name == "" {
 		name = string(rune(found.Separator))
 	}
 	text := []string{"text separated by " + name}
-	if encoding != "" && encoding != "UTF-8" {
-		text = append(text, encoding)
-	}
 	if found.Header > 0 {
 		text = append(text, "the header is not the first row")
 	}

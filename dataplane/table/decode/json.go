@@ -38,7 +38,7 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 			return err
 		}
 	}
-	if err := f.checkHeaderEncoding(file.shape.keys, s.names); err != nil {
+	if err := f.checkHeaderEncoding(withStrayBytes(file.shape.keys), s.names); err != nil {
 		return err
 	}
 	objects := f.withoutCommentLines(file.shape.objects(text))
@@ -146,7 +146,7 @@ func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error
 		w.s.searchCells(object)
 		return w.addFault(number, &schema.Fault{Text: errLongObject.Error()})
 	}
-	text, repaired := c.file.replaceStrayBytes(string(object))
+	text, repaired := replaceStrayBytes(string(object))
 	for k := range c.passes {
 		pass := &c.passes[k]
 		if fault := pass.fields.Values(text, &pass.values); fault != nil {
@@ -155,7 +155,7 @@ func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error
 		}
 		if repaired && slices.ContainsFunc(pass.values[:], hasReplacement) {
 			w.s.searchCells(object)
-			return w.addFault(number, &schema.Fault{Text: "the value is not UTF-8"})
+			copy(pass.values[:], withStrayBytes(pass.values[:]))
 		}
 	}
 	w.begin(number)

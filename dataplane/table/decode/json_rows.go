@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/format/csv"
 	"cohort/dataplane/format/jsonrow"
 	"cohort/dataplane/format/jsonscan"
 	"cohort/dataplane/table/detect"
@@ -198,8 +199,7 @@ func (f *File) readText(ctx context.Context, read func(*bufio.Reader) error) err
 	}
 	defer rc.Close() //nolint:errcheck // read only
 	return f.readDecompressed(ctx, rc, func(in *bufio.Reader) error {
-		text, _ := f.toUTF8(in)
-		buffered := bufio.NewReaderSize(text, dataplane.MaxLine)
+		buffered := bufio.NewReaderSize(csv.ToUTF8(in, f.Encoding), dataplane.MaxLine)
 		f.skipJSONComments(buffered)
 		return read(buffered)
 	})

@@ -2,12 +2,14 @@ package decode
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"iter"
 	"slices"
+	"unicode/utf8"
 
 	"cohort/dataplane"
 	"cohort/dataplane/format/jsonrow"
@@ -26,6 +28,9 @@ func (f *File) decodeWideJSON(s *sender, objects jsonObjects) error {
 	rows := &jsonRows{index: map[string]int{}, row: -1}
 	collectKeys := func(text *bufio.Reader) error { return rows.collectKeys(f, text) }
 	if err := f.readText(s.ctx, collectKeys); err != nil {
+		return err
+	}
+	if err := f.checkHeaderEncoding(withStrayBytes(rows.header), s.names); err != nil {
 		return err
 	}
 	if len(rows.header) == 0 && f.shape.kind == inObject {
@@ -139,6 +144,8 @@ func visitMembers(object []byte, visit func(key string, text []byte)) error {
 				walk(key+".", member)
 			case string(member) == "null", string(member) == "NaN":
 				visit(key, nil)
+			case !utf8.Valid(member): // jsonscan.Text would replace the invalid bytes
+				visit(key, bytes.Trim(member, `"`))
 			default:
 				visit(key, jsonscan.Text(member))
 			}

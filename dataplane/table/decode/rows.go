@@ -140,6 +140,7 @@ func (s *sender) batch() *Batch {
 		b.Faults = nil
 		b.Left = nil
 		b.Again = nil
+		b.Undecodable = nil
 		b.Form = ""
 		b.Semicolons = false
 		b.Digits = false
@@ -170,6 +171,8 @@ type Batch struct {
 	Left      map[int]string             // by row index: why the row is skipped, regardless of its values
 	// questions holds the question that each batch row comes from. It is set only for wide tables.
 	questions []wideCell
+	// Undecodable is the EncodingError for the first cell of a text file that is not UTF-8. No value of such a file may be stored.
+	Undecodable error
 	// Again rereads a column of the whole file. It is nil if the file cannot be reread.
 	Again      schema.ColumnScan
 	Semicolons bool   // the file's fields are separated by semicolons, which suggests decimal commas
@@ -365,15 +368,12 @@ func (w *batchBuilder) flush() error {
 	w.b = nil
 
 	// Classify all cells at once, so that the mapper can skip its checks of single values.
-	cells := w.arena
 	digits := literal.HasOnlyDigits(w.arena)
 	if digits || literal.IsPrintable(b.text) {
 		b.Printable = !slices.ContainsFunc(b.mapping.fields, isComputed)
 		b.Digits = b.Printable && digits
-		cells = nil // checkEncoding need not search ASCII cells
-	}
-	if err := w.file.checkEncoding(cells); err != nil {
-		return err
+	} else if w.file.isText {
+		b.Undecodable = w.checkCells(b)
 	}
 	return w.s.sendRows(b)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Search reads every part of a file, including the rows, sheets and archive entries that an import skips. Its callbacks run on
-// the caller's goroutine.
+// the caller's goroutine, and may get text that is not UTF-8.
 type Search struct {
 	// Names has the log's columns, by which its header is recognised. Without a student column, the whole file is read as text.
 	Names [schema.NumFields]string

@@ -36,8 +36,7 @@ func (f *File) searchText(s *sender) error {
 
 // searchLines reads a text in pieces that end between two values.
 func (f *File) searchLines(s *sender, in *bufio.Reader) error {
-	decoded, encoding := f.toUTF8(in)
-	text := s.textBuffer(decoded)
+	text := s.textBuffer(csv.ToUTF8(in, f.Encoding))
 	for {
 		piece, err := text.Peek(dataplane.MaxLine)
 		isLast := errors.Is(err, io.EOF)
@@ -48,7 +47,7 @@ func (f *File) searchLines(s *sender, in *bufio.Reader) error {
 			piece = cutBetweenValues(piece)
 		}
 		isBinary := bytes.IndexByte(piece, 0) >= 0 || (len(piece) == 0 && !isLast)
-		if isBinary || encoding() == csv.UnknownEncoding {
+		if isBinary {
 			return f.fault("the file is not text in a known encoding")
 		}
 		for line := range bytes.Lines(piece) {

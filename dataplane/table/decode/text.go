@@ -20,12 +20,15 @@ const sampleBytes = 256 << 10
 
 // decodeText sends the rows of a text file, which is JSON, student blocks or delimited text.
 func (f *File) decodeText(s *sender, in *bufio.Reader) error {
-	decoded, encoding := f.toUTF8(in)
-	file := *f // a copy, because the guess belongs to this read only
-	file.guess = &encodingGuess{encoding: encoding}
+	file := *f // a copy, because the changes belong to this read only
+	file.isText = true
+	file.FixedEncoding = f.FixedEncoding || startsWith(in, "\uFEFF")
 	f = &file
 
-	text := s.textBuffer(decoded)
+	text := s.textBuffer(csv.ToUTF8(in, f.Encoding))
+	if err := f.checkNotUTF16(text); err != nil {
+		return err
+	}
 	f.skipJSONComments(text)
 	if !f.Rules.Before(schema.FormRules) && startsJSON(text) {
 		if err := f.checkJSON(text); err != nil {
@@ -61,7 +64,7 @@ func (f *File) decodeDelimited(s *sender, text *bufio.Reader) error {
 		s.searchCells(row...)
 		f.noteAboveHeader(textsOf(row))
 	}
-	return f.decodeTable(s, rows, func() string { return describeText(found, f.guess.encoding()) })
+	return f.decodeTable(s, rows, func() string { return describeText(found) })
 }
 
 // detectDialect returns the dialect of delimited text and the position of its header.
@@ -120,9 +123,6 @@ func (f *File) textError(row int64, err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return &dataplane.InputError{File: f.Name, Row: row, Text: "the file ends too early: it is truncated"}
 	}
-	if errors.Is(err, csv.ErrEncoding) {
-		return f.fault("%v in data.encoding, such as windows-1251", err)
-	}
 	return f.decoderError(err)
 }
 
@@ -138,10 +138,10 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 		header = f.borrowedHeader
 	}
 	text, isText := rows.(textRows)
-	if err := f.checkHeader(header, isText); err != nil {
+	if err := f.checkHeaderEncoding(header, s.names); err != nil {
 		return err
 	}
-	if err := f.checkHeaderEncoding(header, s.names); err != nil {
+	if err := f.checkHeader(header, isText); err != nil {
 		return err
 	}
 	f.noteLikelyHeader(header, s.names)

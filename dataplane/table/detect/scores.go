@@ -3,6 +3,7 @@ package detect
 import (
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"cohort/dataplane/table/value"
 )
@@ -16,6 +17,9 @@ func (q *Question) FractionOf(row [][]byte) (fraction string, answered bool) {
 	// There is no score column, so the response is compared with the answer key.
 	given := value.ID(string(row[q.Response]))
 	answerKey := value.ID(string(row[q.solution]))
+	if both := given + " " + answerKey; !utf8.ValidString(both) { // cannot be compared, so the reader must reject it
+		return both, true
+	}
 	if strings.EqualFold(given, answerKey) {
 		return "1", answerKey != ""
 	}
