@@ -34,7 +34,7 @@ func TestDataImport_DecidesWhetherToDivideScores(t *testing.T) {
 	t.Parallel()
 	const set = "|--set|data.columns.correct."
 	const half = "--correct|points" + set + "threshold=0.5"
-	const divided = "column: points + max_points"
+	const divided = "{column: points + max_points"
 	points := scoresLog("0,8 1,8 3,8 8,8")
 	fractions := scoresLog("0,8 0.25,8 0.75,8 1,8 0,0")
 	checkPreviews(t, map[string]previewCase{
@@ -45,12 +45,12 @@ func TestDataImport_DecidesWhetherToDivideScores(t *testing.T) {
 		"late points":         {scoresLog(strings.Repeat("1,2 ", 9000) + "2,2"), half, divided, "warning"},
 		"small maximum":       {scoresLog("0.25,0.25 0,1"), half, "50 % right", "note"},
 		"empty maximum":       {scoresLog("1, 0,"), half, "50 % right", divided},
-		"dropped word":        {scoresLog("1,8 3,8 ill,8"), half + set + "drop=[ill]", "'points + max_points'", divided},
+		"dropped word":        {scoresLog("1,8 3,8 ill,8"), half + set + "drop=[ill]", "column: points + max_points\"", divided},
 		"fractions":           {fractions, half, "4 answers, 50 % right", "warning"},
 		"further filter":      {fractions, half + "|--set|data.filter=[{column: item, drop: [q0]}]", "3 answers", "warning"},
 		"note on fractions":   {fractions, "--correct|points", "read as fractions", divided},
 
-		"explicit points":    {points, half + set + "column=points", "'points + max_points'", divided},
+		"explicit points":    {points, half + set + "column=points", "column: points + max_points\"", divided},
 		"unknown maximum":    {strings.Replace(points, "max_points", "of", 1), half, "scores above 1", divided},
 		"extra credit":       {scoresLog("3,1 0,2"), half, divided, "warning"},
 		"explicit division":  {fractions, half + set + "column=points + max_points", "already fractions", "note"},
