@@ -221,3 +221,16 @@ func TestFilter_KeepsItsCaseInAPipelineOfAnEarlierRelease(t *testing.T) {
 		t.Errorf("events = %d, want %d", m.Events, want)
 	}
 }
+
+func TestKeysForMergedRows_FitTheTimeColumn(t *testing.T) {
+	for _, c := range []struct{ time, wantID, wantUpdated string }{
+		{"at", "at + $row", "at"},
+		{"date + clock", "date + clock + $row", "date"},
+		{"ended || began", "ended + $row || began + $row", "ended || began"},
+		{"$row", "$file + $row", "$row"},
+	} {
+		if id, updated := keysForMergedRows(c.time, true); id != c.wantID || updated != c.wantUpdated {
+			t.Errorf("time %q: id = %q and updated = %q, want %q and %q", c.time, id, updated, c.wantID, c.wantUpdated)
+		}
+	}
+}

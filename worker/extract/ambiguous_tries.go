@@ -43,14 +43,14 @@ func (p plausibility) refuseMergedTries(ctx context.Context, u mergedUpload) err
 	if p.constantTime != "" {
 		return &dataplane.InputError{File: p.s.File, Text: p.constantTime}
 	}
-	updated := schema.ColumnRow
-	if u.read.HasSeveralFiles() {
-		updated = c.Time // a later file has lower row numbers, whereas equal values leave the decision to the last row
-	}
+	id, updated := keysForMergedRows(c.Time, u.read.HasSeveralFiles())
 	text := fmt.Sprintf("%d rows have the same student, item and time as a row with another outcome, and the times are too coarse "+
-		"to tell a second try from a correction. "+
-		`If the rows are tries, set "data.columns.id: %s"; if an answer has a row for each skill, replace $row with a column `+
-		`that counts the tries. If they are corrections, set "data.columns.updated: %s"`, rows, withRowNumber(c.Time), updated)
+		"to tell a second try from a correction. ", rows)
+	if shared := p.warnOfQuestionNumbers(u.read.Findings()); shared != "" {
+		text += shared + ". "
+	}
+	text += fmt.Sprintf(`If the rows are tries, map the column of their IDs, or set "data.columns.id: %s"; if an answer has a row for each `+
+		`skill, replace $row with a column that counts the tries. If they are corrections, set "data.columns.updated: %s"`, id, updated)
 	if u.isValidated {
 		text += fmt.Sprintf(` and "validate.duplicates: %g"`, n.sufficientDuplicates())
 	}
@@ -60,13 +60,23 @@ func (p plausibility) refuseMergedTries(ctx context.Context, u mergedUpload) err
 	return &dataplane.InputError{File: p.s.File, Text: text}
 }
 
-// withRowNumber joins the row number to a column expression. The row number alone would repeat in a directory's files.
-func withRowNumber(expression string) string {
-	alternatives := schema.Alternatives(expression)
-	for k := range alternatives {
-		alternatives[k] += schema.JoinOperator + schema.ColumnRow
+// keysForMergedRows returns the values of data.columns.id and data.columns.updated that keep every try, or the last correction.
+// Row numbers start again in each file, so alone they would repeat IDs, and rank a later file's correction lower.
+func keysForMergedRows(timeColumn string, hasSeveralFiles bool) (id, updated string) {
+	if timeColumn == schema.ColumnRow {
+		return schema.ColumnFile + schema.JoinOperator + schema.ColumnRow, schema.ColumnRow
 	}
-	return strings.Join(alternatives, schema.OrOperator)
+	var ids, dates []string
+	for _, alternative := range schema.Alternatives(timeColumn) {
+		date, _, _ := strings.Cut(alternative, schema.JoinOperator)
+		dates = append(dates, date)
+		ids = append(ids, alternative+schema.JoinOperator+schema.ColumnRow)
+	}
+	updated = schema.ColumnRow
+	if hasSeveralFiles {
+		updated = strings.Join(dates, schema.OrOperator) // equal values leave the decision to the last row
+	}
+	return strings.Join(ids, schema.OrOperator), updated
 }
 
 // recordCounts counts events, those whose time is a date with nonzero seconds, and those that repeat a record.

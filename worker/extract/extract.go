@@ -56,7 +56,7 @@ func extractDataset(ctx context.Context, q request) (r wire.TaskResult, err erro
 	defer c.redact(&r, &err)
 	rows, err := newReading(ctx, c)
 	if err != nil {
-		return r, err
+		return reuseStored(ctx, c, err)
 	}
 	defer rows.close()
 	defer func() { noteRowSecurity(rows.rowSecurity, &r, &err) }()

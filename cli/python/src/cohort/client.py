@@ -115,7 +115,7 @@ class Client(Scores, Students, Exports):
         try:
             done = self.run(job, settings, progress)
         except (JobFailed, InvalidRequest) as e:
-            e.args = (restate_for_train(str(e)),)
+            e.args = (restate_for_train(str(e), settings if isinstance(settings, Mapping) else {}),)
             raise
         name = done["result"]["model"]  # settings may override register.model
         version = int(done["result"]["version"])
