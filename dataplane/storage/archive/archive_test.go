@@ -233,3 +233,30 @@ func TestOpenStore_ExcludesQueryFromDirectoryName(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+func TestList_FailsOnlyForUnreadableDirectoryThatCanMatch(t *testing.T) {
+	t.Parallel()
+	s := &directory{t.TempDir()}
+	if err := s.Put(t.Context(), "data/a/1", strings.NewReader("text")); err != nil {
+		t.Fatal(err)
+	}
+	root, err := os.OpenRoot(s.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Even root cannot open a directory whose path is too long.
+	tooLong := strings.Repeat("/"+strings.Repeat("x", 250), 20)
+	if err := errors.Join(root.MkdirAll("lost+found"+tooLong, 0o700), root.MkdirAll("data/b"+tooLong, 0o700), root.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for prefix, wantError := range map[string]bool{"data/a/": false, "data/a/1": false, "data/": true, "da": true, "": true} {
+		var found []string
+		err := s.List(t.Context(), prefix, func(name string, _ int64) { found = append(found, name) })
+		if gotError := err != nil; gotError != wantError {
+			t.Errorf("prefix %q: error = %v, want an error: %t", prefix, err, wantError)
+		}
+		if !slices.Equal(found, []string{"data/a/1"}) {
+			t.Errorf("prefix %q: found %v, want data/a/1", prefix, found)
+		}
+	}
+}

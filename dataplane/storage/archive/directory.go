@@ -46,33 +46,34 @@ func (f *directory) List(ctx context.Context, prefix string, visit func(name str
 	return f.ListFiles(ctx, prefix, func(file File) { visit(file.Name, file.Size) })
 }
 
-// ListFiles implements Store. It also removes temporary files that are older than tempAge.
+// ListFiles implements Store. It also removes temporary files that are older than tempAge. It enters only the directories that
+// can hold a matching file, because others, such as a volume's lost+found, may be unreadable. An unreadable directory that can
+// match is an error, because the caller would take its files for deleted.
 func (f *directory) ListFiles(ctx context.Context, prefix string, visit func(File)) error {
 	if _, err := os.Stat(f.dir); errors.Is(err, fs.ErrNotExist) { // the first Put creates the directory
 		return nil
 	}
-	err := filepath.WalkDir(f.dir, func(path string, entry fs.DirEntry, err error) error {
-		if err := errors.Join(err, ctx.Err()); err != nil || entry.IsDir() {
+	err := fs.WalkDir(os.DirFS(f.dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err := errors.Join(err, ctx.Err()); err != nil || name == "." {
 			return err
 		}
-		info, err := entry.Info()
-		if errors.Is(err, fs.ErrNotExist) { // another process has just renamed or removed the file
+		isTemp := strings.HasPrefix(name+"/", tempDir+"/")
+		isWanted := isTemp || strings.HasPrefix(name, prefix)
+		if entry.IsDir() && !isWanted && !strings.HasPrefix(prefix, name+"/") {
+			return fs.SkipDir
+		}
+		if entry.IsDir() || !isWanted {
 			return nil
 		}
-		if err != nil {
+		info, err := entry.Info()
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // another process has just renamed or removed the file
+		case err != nil:
 			return err
-		}
-		relative, err := filepath.Rel(f.dir, path)
-		if err != nil {
-			return err
-		}
-		switch name := filepath.ToSlash(relative); {
-		case strings.HasPrefix(name, tempDir+"/"):
-			if time.Since(info.ModTime()) > tempAge {
-				return removeFile(path)
-			}
-		case strings.HasPrefix(name, prefix):
+		case !isTemp:
 			visit(File{name, info.Size(), info.ModTime()})
+		case time.Since(info.ModTime()) > tempAge:
+			return removeFile(f.path(name))
 		}
 		return nil
 	})
