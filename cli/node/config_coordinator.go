@@ -84,6 +84,7 @@ type CoordinatorFile struct {
 // ReadCoordinatorFile reads and validates the file at path and fills in the defaults. A non-empty id overrides the ID in the file.
 func ReadCoordinatorFile(path, id string) (CoordinatorFile, error) {
 	f := CoordinatorFile{HTTP: "127.0.0.1:7070", Raft: "127.0.0.1:7071", Gossip: "127.0.0.1:7072", Stream: "127.0.0.1:7073"}
+	f.Alerts.KeepDefaults = true
 	if err := readConfigFile(path, &f, f.check); err != nil {
 		return f, err
 	}

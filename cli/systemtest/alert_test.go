@@ -41,7 +41,8 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	dir, http := t.TempDir(), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+dir+"/c\nhttp: "+http+
 		"\nraft: 127.0.0.1:0\ngossip: "+porttest.Address(t)+"\nstream: "+porttest.Address(t)+"\nalerts:\n  receivers: [{name: hook, kind: webhook, url: '"+hook.URL+
-		"'}, {name: picky, kind: webhook, url: '"+hook.URL+"/hunter2'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"))
+		"'}, {name: picky, kind: webhook, url: '"+hook.URL+"/hunter2'}]\n"+
+		"  keep_defaults: false\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"))
 	run := func(args ...string) outcome {
 		t.Helper()
 		return cohort(t, "", []string{"USER=ann"}, append(args, "--addr", http)...)

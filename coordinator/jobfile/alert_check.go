@@ -15,11 +15,13 @@ import (
 // AlertsSpec configures alert rules and notifications by webhook, Slack or email. See `cohort docs alerts` for the
 // conditions.
 type AlertsSpec struct {
-	// Rules lists the alert rules. They replace all default rules, unless `keep_defaults` is set.
+	// Rules lists the alert rules. Each replaces the default rule of its condition.
 	Rules []AlertRule `yaml:"rules"`
 	// KeepDefaults keeps the default rule of each condition that no listed rule watches, including the conditions of later
-	// releases.
-	KeepDefaults bool `yaml:"keep_defaults,omitempty"`
+	// releases. Default rules notify all receivers. With `false`, the listed rules replace all default rules.
+	//
+	// It is true in a parsed file that omits the key. It is always marshalled, so that false survives.
+	KeepDefaults bool `yaml:"keep_defaults"`
 	// Receivers lists the destinations of notifications. Receivers do not affect which rules are active.
 	Receivers []AlertReceiver `yaml:"receivers"`
 }
@@ -63,6 +65,7 @@ func ParseAlerts(file string, text []byte) (AlertsSpec, error) {
 	var f struct {
 		Alerts AlertsSpec `yaml:"alerts"`
 	}
+	f.Alerts.KeepDefaults = true
 	err := ParseChecked(file, text, &f, func(note Noter) {
 		f.Alerts.Check("alerts", note)
 		if len(f.Alerts.Rules) == 0 && len(f.Alerts.Receivers) == 0 {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"go.yaml.in/yaml/v3"
 
 	"cohort/coordinator/jobfile"
 )
@@ -21,7 +22,7 @@ func TestAlertsSpec_DefaultRulesNeedNoReceiver(t *testing.T) {
 }
 
 func TestParseAlerts_CustomRulesNeedNoReceiver(t *testing.T) {
-	got, err := jobfile.ParseAlerts("alerts.yaml", []byte("alerts: {rules: [{name: r, when: drift}]}"))
+	got, err := jobfile.ParseAlerts("alerts.yaml", []byte("alerts: {keep_defaults: false, rules: [{name: r, when: drift}]}"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +33,7 @@ func TestParseAlerts_CustomRulesNeedNoReceiver(t *testing.T) {
 
 func TestKeepDefaults_ReplacesOnlyWatchedConditions(t *testing.T) {
 	t.Parallel()
-	spec, err := jobfile.ParseAlerts("alerts", []byte("alerts: {keep_defaults: true, rules: [{name: own, when: job-failed}]}"))
+	spec, err := jobfile.ParseAlerts("alerts", []byte("alerts: {rules: [{name: own, when: job-failed}]}"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,5 +50,23 @@ func TestKeepDefaults_RenamesDefaultRuleWhoseNameIsTaken(t *testing.T) {
 	spec := jobfile.AlertsSpec{KeepDefaults: true, Rules: []jobfile.AlertRule{own}}
 	if got := spec.Filled().Rules[1]; got.Name != "default-job-failed" || got.When != jobfile.WhenJobFailed {
 		t.Errorf("got %+v, want the default rule of job-failed under another name", got)
+	}
+}
+
+func TestKeepDefaults_SurvivesMarshalling(t *testing.T) {
+	t.Parallel()
+	for _, want := range []bool{false, true} {
+		spec := jobfile.AlertsSpec{KeepDefaults: want, Rules: []jobfile.AlertRule{{Name: "own", When: jobfile.WhenDrift}}}
+		text, err := yaml.Marshal(map[string]jobfile.AlertsSpec{"alerts": spec})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := jobfile.ParseAlerts("alerts", text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.KeepDefaults != want {
+			t.Errorf("KeepDefaults = %t, want %t, from:\n%s", got.KeepDefaults, want, text)
+		}
 	}
 }

@@ -66,7 +66,8 @@ func (p *program) alertListCommand() *cli.Command {
 			return []string{a.ID, a.Rule, alertStatus(a), fmt.Sprint(a.Count), humanize.TimeAgo(a.Since, now), labels, text}
 		})
 	})
-	c.Description = "The default alert rules are active unless the configuration file defines its own rules without keep_defaults. To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
+	c.Description = "Each condition keeps its default alert rule, unless your own rule watches it or keep_defaults is false. " +
+		"To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
 	return c
 }
 

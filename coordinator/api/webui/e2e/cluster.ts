@@ -28,6 +28,7 @@ async function freePort(): Promise<number> {
 function alertsOf(port: number, moreRules: string[]): string {
   return `alerts:
   receivers: [{name: hook, kind: webhook, url: "http://127.0.0.1:${port}/"}]
+  keep_defaults: false
   rules: [{name: broken, when: job-failed, group: [job], to: [hook]}${moreRules.map((r) => `, ${r}`).join('')}]
 `
 }
@@ -61,7 +62,7 @@ export class Cluster {
     const login = (url: string) =>
       `login: {issuer: "${issuer}", client_id: cohort, groups: {research: viewer}, page: "${url}/"}`
     // With the default rules, the no-workers alert would fire after a minute and change the screens.
-    const alerts = 'alerts: {rules: [{name: broken, when: job-failed}]}'
+    const alerts = 'alerts: {keep_defaults: false, rules: [{name: broken, when: job-failed}]}'
     return Cluster.coordinator('c1', 'https', (url) => ['tls: {mode: on}', login(url), alerts])
   }
 

@@ -31,6 +31,9 @@ func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
 		{"alerts: {rules: [{name: a, when: drift, for: 2d}]}", featurelevel.DayDurations - 1, false},
 		{"alerts: {rules: [{name: a, when: drift, again: 7d}]}", featurelevel.DayDurations - 1, false},
 		{"alerts: {receivers: [{name: a, kind: webhook, url: 'env:URL', timeout: 1d}]}", featurelevel.DayDurations - 1, false},
+		{"alerts: {rules: [{name: a, when: drift}]} # without keep_defaults", featurelevel.AlertEvents - 1, true},
+		{"alerts: {keep_defaults: false, rules: [{name: a, when: drift}]}", featurelevel.AlertEvents - 1, false},
+		{"alerts: {keep_defaults: false, rules: [{name: a, when: drift}]}", featurelevel.AlertEvents, true},
 		{defaultRules, wire.LevelFileAlerts - 1, true},
 	} {
 		if err := checkSettings(c.text, c.level); (err == nil) != c.accepted {
