@@ -24,6 +24,10 @@ func (n *Node) checkUp() wire.Checkup {
 		LastShed: n.admission.LastShed(), Mask: new(n.maskFingerprint()), ReportsOutage: n.reportsOutage.Load(),
 		KnownMasks: n.gateway.TrainingData.Fingerprints(), OpenToNetwork: n.cfg.OpenToNetwork,
 	}
+	current, _ := n.reloadable.read()
+	c.Encrypted = n.cfg.Keys != nil
+	c.NeedsBackupKey = c.Encrypted && current.Backups.OmitsKey()
+	c.BackupFault = n.backups.Fault()
 	hash := n.consensus.StateHash()
 	c.StateIndex = hash.Index
 	c.StateHash = hash.Hash

@@ -164,6 +164,7 @@ type Node struct {
 	replica      *blobs.Store // the replicated blob store; nil if Config.Own is nil
 	gateway      *gateway.Gateway
 	monitor      *monitor.Service
+	backups      *backup.Service
 	audit        *audit.Log    // nil if the node has no data directory
 	streams      *joblogs.Node // nil if the node has no stream server
 	reloadable   *reloadable

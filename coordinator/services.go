@@ -40,6 +40,11 @@ func (n *Node) openServices() {
 		TimelineOf: n.gateway.TimelineOf, Seal: n.gateway.Attempts.Seal, PredictedForNewcomer: n.gateway.PredictedForNewcomer,
 	})
 	n.monitor = questions
+	n.backups = backup.New(backup.Config{
+		Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,
+		Hold: kept.Hold, Select: kept.SelectForBackup, Coordinators: n.members.List, Own: n.members.ClientFor(n.cfg.HTTPAddr),
+		Settings: n.runWithBackupSchedule, IsEncrypted: n.cfg.Keys != nil,
+	})
 	n.services = []service.Service{
 		{Routes: n.checkupRoutes()},
 		n.gateway.Declare().Named("gateway"),
@@ -67,11 +72,7 @@ func (n *Node) openServices() {
 			Core: core, MaskKey: n.cfg.MaskKey, Attempts: erasureLog{n}, Disk: erasureDisk{n, kept},
 			ItemSums: questions, Members: erasureMembers{n.consensus}, Workers: n.leader, Runs: tracked, Deadline: n.cfg.ErasureDeadline,
 		}).Named("erasure"),
-		backup.New(backup.Config{
-			Core: core, Consensus: n.consensus, Version: n.cfg.Version, DataDir: n.cfg.DataDir, Files: n.replica,
-			Hold: kept.Hold, Select: kept.SelectForBackup, Coordinators: n.members.List, Own: n.members.ClientFor(n.cfg.HTTPAddr),
-			Settings: n.runWithBackupSchedule,
-		}).Named("backup"),
+		n.backups.Declare().Named("backup"),
 		scrub.New(scrub.Config{
 			Core: core, Files: n.replica, Coordinators: n.members.List,
 			VerifyAt: n.verifyCopiesAt,

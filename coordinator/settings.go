@@ -20,7 +20,8 @@ func (n *Node) settings() map[string]any {
 		"backup.every": current.Backups.Every.String(), "backup.keep": current.Backups.Keep.String(),
 		"is_set": map[string]bool{
 			"admin_token": c.AdminToken != "", "static_tokens.admin": c.StaticTokens.Admin != "", "mask.key": len(c.MaskKey) > 0,
-			"at_rest.key": c.Keys != nil, "login": c.Login != nil, "backup.to": current.Backups.To != "", "backup.key": current.Backups.Key != "",
+			"at_rest.key": c.Keys != nil, "login": c.Login != nil, "backup.to": current.Backups.To != "",
+			"backup.key": current.Backups.KeyReference() != "",
 		},
 	}
 	maps.Copy(all, c.PublicSettings)

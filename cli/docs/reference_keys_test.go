@@ -28,7 +28,7 @@ change requires a restart.
 
 const coordinatorExample = `id: c1
 data_dir: /var/lib/cohort/coordinator
-backup: {to: /mnt/backup/cohort, every: 24h, keep: 30d}
+backup: {to: /mnt/backup/cohort, every: 24h, keep: 30d, key: "file:/run/secrets/backup"}
 at_rest: {key: "file:/run/secrets/disk"}
 `
 

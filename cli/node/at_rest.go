@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
+	"cohort/coordinator/ops/backup"
 	"cohort/dataplane/atrest"
 )
 
@@ -17,6 +18,21 @@ func checkSecret(key string, s atrest.Setting, process string) error {
 		return fmt.Errorf("%s: %w", key, err)
 	}
 	return nil
+}
+
+// checkBackupKey returns an error if the key of the scheduled backups is missing or malformed.
+func checkBackupKey(b backup.Schedule) error {
+	return checkSecret("backup.key", atrest.Setting{Key: b.KeyReference()}, "coordinator")
+}
+
+// checkEncryption returns an error if a secret is unusable, or if the coordinator is about to encrypt its data directory without a
+// choice for its backups. It runs before the directory gets its keys, so that the next start fails too. An encrypted directory always
+// starts, because a package upgrade restarts it unattended.
+func (c Coordinator) checkEncryption() error {
+	if c.AtRest.Key != "" && c.Backups.OmitsKey() && atrest.LacksKeys(c.DataDir) {
+		return backup.ErrKeyRequired
+	}
+	return errors.Join(checkSecret("at_rest.key", c.AtRest, "coordinator"), checkBackupKey(c.Backups))
 }
 
 // openKeys opens the keyring of a node's data directory. The caller must hold the directory's lock.

@@ -18,7 +18,7 @@ type BackupSection struct {
 	// Keep is how long snapshots are kept, such as `30d`. The minimum is `24h`. Default: forever.
 	Keep string `yaml:"keep"`
 	// Key is a secret reference to the key that encrypts snapshots. It has the same format as `at_rest.key`, and must be
-	// the same on every coordinator.
+	// the same on every coordinator. With `at_rest`, it is required, and `none` chooses unencrypted snapshots.
 	Key string `yaml:"key"`
 }
 

@@ -69,7 +69,7 @@ type Coordinator struct {
 
 // StartCoordinator locks the data directory, opens the listeners and starts the node.
 func StartCoordinator(ctx context.Context, c Coordinator) (n *CoordinatorNode, err error) {
-	if err := errors.Join(c.checkAddresses(), c.TLS.Validate(), c.checkAuthentication(), checkSecret("at_rest.key", c.AtRest, "coordinator"), checkSecret("backup.key", atrest.Setting{Key: c.Backups.Key}, "coordinator")); err != nil {
+	if err := errors.Join(c.checkAddresses(), c.TLS.Validate(), c.checkAuthentication(), c.checkEncryption()); err != nil {
 		return nil, err
 	}
 	lock, err := Lock(c.DataDir)

@@ -10,7 +10,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/ops/backup"
-	"cohort/dataplane/atrest"
 )
 
 // reopenPause is the interval between attempts to restart a node.
@@ -138,7 +137,7 @@ func (n *CoordinatorNode) Reload(alerts jobfile.AlertsSpec, backups backup.Sched
 	if err != nil {
 		return err
 	}
-	if err := checkSecret("backup.key", atrest.Setting{Key: backups.Key}, "coordinator"); err != nil {
+	if err := checkBackupKey(backups); err != nil {
 		return err
 	}
 	n.mu.Lock()

@@ -35,6 +35,12 @@ type Checkup struct {
 	ReportsOutage bool `json:"reports_outage,omitempty"`
 	// DiskFault describes a write that has stalled or failed recently.
 	DiskFault string `json:"disk_fault,omitempty"`
+	// Encrypted is true if the coordinator encrypts its data directory. Older releases omit it.
+	Encrypted bool `json:"encrypted,omitempty"`
+	// NeedsBackupKey is true if the configuration file has at_rest.key and backup.to, but no backup.key.
+	NeedsBackupKey bool `json:"needs_backup_key,omitempty"`
+	// BackupFault is the reason why the leader's last try to save a scheduled backup failed.
+	BackupFault string `json:"backup_fault,omitempty"`
 	// Stall is the reason why the coordinator cannot commit although it is the leader.
 	Stall string `json:"stall,omitempty"`
 	// LastCorruptSnapshot is the last time at which the coordinator's Raft snapshot was known to be corrupt, in Unix

@@ -81,9 +81,15 @@ func (s Setting) Open(dir, process string, log *slog.Logger) (*Keyring, error) {
 	return r, r.wrap(secrets)
 }
 
+// LacksKeys reports whether a data directory has no data keys yet, or does not exist.
+func LacksKeys(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, keysFile))
+	return errors.Is(err, os.ErrNotExist)
+}
+
 // OpenExisting is like Open, but creates no keys if the directory has none. It is for tools that inspect a directory.
 func (s Setting) OpenExisting(dir, process string, log *slog.Logger) (*Keyring, error) {
-	if _, err := os.Stat(filepath.Join(dir, keysFile)); errors.Is(err, os.ErrNotExist) {
+	if LacksKeys(dir) {
 		return nil, nil //nolint:nilnil // a nil Keyring is valid and encrypts nothing
 	}
 	return s.Open(dir, process, log)

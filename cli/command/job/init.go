@@ -46,8 +46,8 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 #     - {name: hook, kind: webhook, url: "https://ops.example.org/cohort"}
 #     - {name: mail, kind: email, server: "smtp.example.org:587", from: cohort@example.org,
 #        to: [ops@example.org], user: cohort, password: "file:/run/secrets/smtp"}
-#   keep_defaults: true  # the conditions that your rules do not watch keep their default rules
-#   rules:               # if omitted, every condition has a default rule
+#   keep_defaults: true  # with false, your rules replace all default rules
+#   rules:               # the conditions that these rules do not watch keep their default rules
 #     - {name: broken, when: job-failed, group: [job], to: [chat]}
 #     - {name: stuck, when: stage-waiting, for: 30m, again: 4h}
 #   # when: job-failed, stage-waiting, worker-lost, no-workers, schedule-late,
@@ -57,7 +57,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 #   to: /mnt/backup/cohort
 #   every: 24h
 #   keep: 30d            # remove older snapshots; default: keep them forever
-#   key: "file:/run/secrets/backup"   # encrypts the snapshots; same format as at_rest.key
+#   key: "file:/run/secrets/backup"   # encrypts the snapshots; same format as at_rest.key; with at_rest, set a key or none
 # retention: {jobs: 365d, newest: 1000, grace: 24h}   # automatic deletion of old jobs; 0 keeps them forever; see "cohort docs retention"
 # audit: {keep: 365d, to: "s3://audit/cohort"}   # audit trail retention; completed files are archived to "to" before removal
 # at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir; one key from "openssl rand -base64 32" per line, the active key first

@@ -65,6 +65,9 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if len(keys) == 0 {
+		p.warnIfEncrypted(c.Context, api)
+	}
 	began := time.Now()
 	s, err := p.saveWhenUnlocked(c.Context, api, where, keys)
 	note := api.NoteBackup
@@ -104,6 +107,13 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		return fmt.Errorf("%w. No coordinator has a good copy: repair the blobs from an earlier backup with \"cohort operator verify --from WHERE\", then save a new snapshot", err)
 	}
 	return nil
+}
+
+// warnIfEncrypted warns that the cluster's encryption does not cover a snapshot. A failed request is left to the save to report.
+func (p *program) warnIfEncrypted(ctx context.Context, api *client.Client) {
+	if checkup, err := api.MachineCheckup(ctx); err == nil && checkup.Encrypted {
+		p.Inform("warning: the cluster is encrypted at rest, but this snapshot is not: pass --key-file to encrypt it")
+	}
 }
 
 // checkBackupOwner refuses a user whose files would lock another user out of the backups in a local directory. The
@@ -243,6 +253,9 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 			return err
 		}
 		defer from.Close() //nolint:errcheck // read only
+		if err := checkDefaultSnapshot(c, from, m); err != nil {
+			p.Inform("warning: %v", err)
+		}
 		corruption := backup.Check(c.Context, from, m, p.progress("read"))
 		if errors.Is(corruption, featurelevel.ErrTooOld) {
 			return corruption
@@ -283,6 +296,14 @@ func openSnapshot(c *cli.Context) (backup.Location, *backup.Manifest, error) {
 		return nil, nil, fmt.Errorf("%s: %w", backup.LocationName(where), err)
 	}
 	return from, m, nil
+}
+
+// checkDefaultSnapshot returns an error if --snapshot is absent, and its default may be the wrong snapshot.
+func checkDefaultSnapshot(c *cli.Context, from backup.Reader, m *backup.Manifest) error {
+	if c.String("snapshot") != "" {
+		return nil
+	}
+	return backup.CheckNewest(c.Context, from, m)
 }
 
 // showSnapshot prints a snapshot with the result of backup.Check.
@@ -339,7 +360,10 @@ func (p *program) snapshotRestoreCommand() *cli.Command {
 The target cluster can have any number of coordinators, but their data directories must be new.
 After the restore, unfinished jobs resume from their checkpoints once workers are available, and
 deployed models resume serving. Each schedule handles its missed runs according to its catchup
-setting. Corrupt snapshots are rejected. Incomplete snapshots require --allow-incomplete.`
+setting. Corrupt snapshots are rejected. Incomplete snapshots require --allow-incomplete.
+
+Without --snapshot, the command exits with code 5 if a newer snapshot needs a missing key, or if
+another cluster's snapshot has a higher Raft index than the newest snapshot.`
 	return c
 }
 
@@ -353,6 +377,9 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 		return err
 	}
 	defer from.Close() //nolint:errcheck // read only
+	if err := checkDefaultSnapshot(c, from, m); err != nil {
+		return err
+	}
 	to := backup.API{Client: api}
 	if c.Bool("dry-run") {
 		if err := to.CheckRestore(c.Context); err != nil {
@@ -386,8 +413,8 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 	}
 	if tokens, err := tokensOf(c.Context, from, m); err == nil && len(tokens) > 0 {
 		p.Inform("%s not restored: create replacements with \"cohort token create\"; \"cohort "+
-			"operator snapshot inspect -o json\" lists the old tokens",
-			humanize.Plural(len(tokens), "token"))
+			"operator snapshot inspect WHERE --snapshot %s -o json\" lists the old tokens",
+			humanize.Plural(len(tokens), "token"), m.Name)
 	}
 	if p.Format == "json" {
 		return p.PrintJSON(r)

@@ -6,7 +6,7 @@ coordinators:
     limits: {memory: 8Gi}
   config:
     mask: {key: "env:MASK_KEY"}
-    backup: {to: "s3://backups/cohort", every: 24h, keep: 720h, key: "env:BACKUP_KEY"}
+    backup: {to: "s3://backups/cohort", every: 24h, keep: 720h, key: "env:BACKUP_KEY"}   # at_rest requires a key here, or none
     # erasure: {deadline: 21d}   # recommended: three intervals of your schedule; see "cohort docs erasure"
     alerts:
       receivers: [{name: chat, kind: slack, url: "env:SLACK_URL"}]

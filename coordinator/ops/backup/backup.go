@@ -100,6 +100,7 @@ type Writer interface {
 }
 
 const (
+	partDir        = "parts/"
 	manifestDir    = "snapshots/"
 	manifestSuffix = ".json"
 	// nameTimeLayout makes the names of manifests sort by time.
@@ -110,7 +111,7 @@ const (
 const BlobDir = "blobs/"
 
 func blobFile(hash string) string { return BlobDir + hash[:2] + "/" + hash }
-func partFile(hash string) string { return "parts/" + hash[:2] + "/" + hash }
+func partFile(hash string) string { return partDir + hash[:2] + "/" + hash }
 
 func hashOf(data []byte) string {
 	sum := sha256.Sum256(data)
@@ -139,16 +140,29 @@ func (m *Manifest) checkLevel() error {
 
 // List returns the names of the snapshots in a backup location, oldest first.
 func List(ctx context.Context, from Reader) (names []string, err error) {
-	err = from.List(ctx, manifestDir, func(name string, _ int64) {
-		if name, ok := strings.CutSuffix(strings.TrimPrefix(name, manifestDir), manifestSuffix); ok {
-			names = append(names, name)
-		}
-	})
-	slices.Sort(names)
+	names, err = listReadable(ctx, from)
 	if err == nil && len(names) == 0 {
 		err = checkKeys(ctx, from)
 	}
 	return names, err
+}
+
+// listReadable is like List, but returns no error if all snapshots need another key.
+func listReadable(ctx context.Context, from Reader) (names []string, err error) {
+	err = from.List(ctx, manifestDir, func(file string, _ int64) {
+		if name, ok := snapshotName(file); ok {
+			names = append(names, name)
+		}
+	})
+	slices.Sort(names)
+	return names, err
+}
+
+// snapshotName returns the name of the snapshot whose manifest is file, and whether file is a manifest.
+func snapshotName(file string) (string, bool) {
+	name, inDir := strings.CutPrefix(file, manifestDir)
+	name, hasSuffix := strings.CutSuffix(name, manifestSuffix)
+	return name, inDir && hasSuffix
 }
 
 // Read reads and verifies the manifest of a snapshot. An empty name selects the newest snapshot. The error wraps

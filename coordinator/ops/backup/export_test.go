@@ -11,5 +11,11 @@ var (
 	PruneStore  = pruneStore
 )
 
+// Exported for tests of the schedule's rules.
+var (
+	FindNewestOf   = findNewestOf
+	CheckContinues = Schedule.checkContinues
+)
+
 // OpenIn is like Open for a store that is already open.
 func OpenIn(store archive.Store, keys atrest.Keys) Location { return &decryptingReader{store, keys} }

@@ -115,7 +115,7 @@ type survey struct {
 	store  archive.Store
 	keys   atrest.Keys
 	now    time.Time               // current time by the location's clock
-	files  map[string]archive.File // all files, by name
+	files  map[string]archive.File // the blobs, parts and manifests in dirs, by name
 	needed map[string]bool         // names of the files that the retained snapshots need
 	blobs  map[string][]string     // blob file names, keyed by the name of the part that lists them
 }
@@ -164,14 +164,18 @@ func (s *survey) dirs() []string {
 // readManifests fills s.files and returns all manifests that are unencrypted or encrypted with one of the keys, oldest
 // first.
 func (s *survey) readManifests(ctx context.Context) (all []storedManifest, err error) {
-	if err := s.store.ListFiles(ctx, "", func(f archive.File) { s.files[f.Name] = f }); err != nil {
-		return nil, err
+	for _, dir := range s.dirs() {
+		for _, kind := range []string{BlobDir, partDir, manifestDir} {
+			if err := s.store.ListFiles(ctx, dir+kind, func(f archive.File) { s.files[f.Name] = f }); err != nil {
+				return nil, err
+			}
+		}
 	}
 	from := &decryptingReader{s.store, s.keys}
 	for _, dir := range s.dirs() {
 		for _, f := range s.files {
-			name, inDir := strings.CutPrefix(f.Name, dir+manifestDir)
-			name, isManifest := strings.CutSuffix(name, manifestSuffix)
+			file, inDir := strings.CutPrefix(f.Name, dir)
+			name, isManifest := snapshotName(file)
 			if !inDir || !isManifest {
 				continue
 			}
@@ -232,7 +236,7 @@ func readBlobFiles(parts *textReader, hash, dir string) (names []string, err err
 func (s *survey) unneeded() (names []string) {
 	for _, dir := range s.dirs() {
 		for name, f := range s.files {
-			inDir := strings.HasPrefix(name, dir+BlobDir) || strings.HasPrefix(name, dir+"parts/")
+			inDir := strings.HasPrefix(name, dir+BlobDir) || strings.HasPrefix(name, dir+partDir)
 			if inDir && !s.needed[name] && s.now.Sub(f.Modified) > saveLockExpiry {
 				names = append(names, name)
 			}

@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"cohort/coordinator/client"
@@ -13,25 +14,8 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/atrest"
 	"cohort/dataplane/support/sleep"
 )
-
-// Schedule says where the leader saves snapshots of the cluster, and how often.
-type Schedule struct {
-	To    string // directory or bucket URL; empty disables scheduled backups
-	Every time.Duration
-	Keep  time.Duration // retention period (see Prune); 0 means forever
-	Key   string        // secret reference to the encryption key; empty disables encryption
-}
-
-// keys reads the encryption keys. It returns nil if encryption is disabled.
-func (s Schedule) keys() (atrest.Keys, error) {
-	if s.Key == "" {
-		return nil, nil
-	}
-	return atrest.ReadKeys(s.Key, "coordinator")
-}
 
 // Consensus is the subset of consensus.Node that the service uses.
 type Consensus interface {
@@ -48,6 +32,8 @@ type Config struct {
 	Version string       // version of this binary
 	DataDir string       // directory for temporary files; empty means the system default
 	Files   *blobs.Store // local blob store; if nil, this coordinator cannot serve snapshots
+	// IsEncrypted is true if this coordinator encrypts its data directory.
+	IsEncrypted bool
 	// Hold suspends garbage collection of blobs for d. A duration of 0 resumes it.
 	Hold func(d time.Duration)
 	// Select returns the subset of held that belongs in a snapshot of v. held is a sorted list of blob hashes.
@@ -66,11 +52,24 @@ type Service struct {
 	Config
 	forgottenSaved int       // length of the last saved list of erased students; used only by the save loop
 	lastSaved      time.Time // start of the last save; used only by the save loop
+
+	fault atomic.Pointer[string] // see Fault
 }
 
 // New returns the backup service.
-func New(c Config) service.Service {
-	s := &Service{Config: c}
+func New(c Config) *Service { return &Service{Config: c} }
+
+// Fault returns why this coordinator's last try to save a scheduled backup failed. It returns "" if that try succeeded, or if the
+// coordinator is not the leader.
+func (s *Service) Fault() string {
+	if fault := s.fault.Load(); fault != nil {
+		return *fault
+	}
+	return ""
+}
+
+// Declare returns the service's routes and its background work.
+func (s *Service) Declare() service.Service {
 	return service.Service{
 		Routes: []route.Route{
 			route.OnLeader("GET /v1/snapshot", route.Admin|route.Coordinator, route.Raw(nil, route.Octets, s.serveSnapshot),
@@ -103,17 +102,20 @@ func (s *Service) save(ctx context.Context, b Schedule) {
 	if b.To == "" {
 		return
 	}
+	defer s.fault.Store(nil)
 	var pruned time.Time
 	for wait := time.Second; sleep.For(ctx, wait); {
 		due, err := s.saveIfDue(ctx, b)
 		switch {
 		case err == nil:
+			s.fault.Store(nil)
 			wait = max(time.Until(due), time.Second)
 			if b.Keep > 0 && time.Since(pruned) > pruneInterval && !s.State.Read().Empty() {
 				s.prune(ctx, b)
 				pruned = time.Now()
 			}
 		case ctx.Err() == nil:
+			s.fault.Store(new(strings.ReplaceAll(err.Error(), b.To, LocationName(b.To)))) // viewers can read the fault
 			wait = min(b.Every, retryInterval)
 			s.Log.Warn("a backup failed; the previous backup is unchanged", "to", LocationName(b.To), "error", err, "again_in", wait)
 		}
@@ -132,6 +134,11 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	if err != nil {
 		return due, err
 	}
+	if s.IsEncrypted && b.OmitsKey() { // an encrypted cluster may continue unencrypted backups, but may not start them
+		if err := b.checkContinues(ctx); err != nil {
+			return due, err
+		}
+	}
 	if v := s.State.Read(); v.ErasureSummary(nil).Count != s.forgottenSaved {
 		students := v.ForgottenStudents(nil)
 		if err := SaveForgotten(ctx, where, keys, students); err != nil {
@@ -139,7 +146,7 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 		}
 		s.forgottenSaved = len(students)
 	}
-	newest, err := newestSnapshot(ctx, where, keys)
+	newest, err := findNewestOf(ctx, s.Cluster(), where, keys)
 	if err != nil {
 		return due, err
 	}
@@ -203,19 +210,4 @@ func (s *Service) prune(ctx context.Context, b Schedule) {
 	if p.Files > 0 || len(p.Snapshots) > 0 {
 		s.Log.Info("old backups removed", "from", LocationName(b.To), "snapshots", len(p.Snapshots), "files", p.Files, "bytes", p.Bytes)
 	}
-}
-
-// newestSnapshot returns the newest snapshot in a location, or nil if there is none or its manifest is corrupt.
-func newestSnapshot(ctx context.Context, where string, keys atrest.Keys) (*Manifest, error) {
-	from, err := Open(ctx, where, keys)
-	if err != nil {
-		return nil, err
-	}
-	defer from.Close() //nolint:errcheck // read only
-	m, err := Read(ctx, from, "")
-	reply, ok := errors.AsType[*wire.Error](err)
-	if (ok && reply.Code == wire.CodeNotFound) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) {
-		return nil, nil
-	}
-	return m, err
 }

@@ -105,6 +105,7 @@ func checkCoordinators(all []checkup) []Finding {
 	if corrupt := listCorruptFiles(all); len(corrupt) > 0 {
 		list = append(list, Summarize("files", "", corrupt))
 	}
+	list = append(list, checkBackups(all)...)
 	if len(open) > 0 {
 		const format = "other machines can read students' records from %s without a token: set tls.mode to on, and remove insecure"
 		list = append(list, Finding{"access", "warn", fmt.Sprintf(format, strings.Join(open, ", "))})
