@@ -112,6 +112,8 @@ type Config struct {
 	PlainAPI bool
 	// OpenToNetwork is true if other machines can use the API without a token. The node only reports it.
 	OpenToNetwork bool
+	// LoopbackNames are the host names of the API if it listens on a loopback address, and otherwise nil; see routes.Deps.
+	LoopbackNames []string
 	// TrustedProxies are the proxies whose X-Forwarded-For header gives the caller's address.
 	TrustedProxies access.Proxies
 

@@ -156,6 +156,7 @@ func (n *Node) serveAPI() {
 		Origins:      n.cfg.Origins,
 
 		TrustedProxies: n.cfg.TrustedProxies,
+		LoopbackNames:  n.cfg.LoopbackNames,
 	})
 	n.routes = api.Routes
 	n.server.api.Store(&api.Handler)

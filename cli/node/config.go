@@ -20,7 +20,8 @@ type TLSSection struct {
 	// running cluster can migrate to TLS. By default, TLS is on with a join token or a cluster certificate. Unless
 	// `insecure` is set, it is also on with `static_tokens`, or if other machines can reach a coordinator without `join`.
 	Mode string `yaml:"mode"`
-	// Names lists additional host names and IP addresses at which clients reach a coordinator's API.
+	// Names lists additional host names and IP addresses at which clients reach a coordinator's API. Without TLS, a loopback
+	// listener also accepts these names.
 	Names []string `yaml:"names"`
 	// Cert is the path of your own server certificate (coordinators only). If a client connects to a host name in this
 	// certificate, the coordinator presents this certificate instead of the cluster's certificate.

@@ -190,6 +190,14 @@ func (c Coordinator) isOpenToNetwork() bool {
 	return isReachable && (!c.usesTLS() || c.TLS.Mode == TLSBoth)
 }
 
+// loopbackNames returns the value of coordinator.Config.LoopbackNames.
+func (c Coordinator) loopbackNames() []string {
+	if host, _, _ := net.SplitHostPort(c.HTTP); !isLoopback(host) { // checkAddresses has validated the address
+		return nil
+	}
+	return hostsOf(c.HTTP, c.Advertise, c.TLS.Names)
+}
+
 // wiring opens a coordinator's dependencies, and tracks them so that they can be closed if a later step fails.
 type wiring struct {
 	Coordinator
@@ -223,7 +231,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		ID: w.ID, DataDir: w.DataDir, Keys: w.keys, Since: w.since, Version: w.Version, Logger: w.Logger, Origins: w.Origins, AdminToken: w.AdminToken, MaskKey: w.MaskKey, Rules: w.Alerts.Filled().Rules, Backups: w.Backups, Retention: w.Retention, Audit: w.Audit,
 		Timings:     consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
 		MemoryBytes: usableMemory(w.MemoryMB), ErasureDeadline: w.ErasureDeadline,
-		GuessedHost: w.choosesHost() && len(machineAddresses()) > 1, OpenToNetwork: w.isOpenToNetwork(),
+		GuessedHost: w.choosesHost() && len(machineAddresses()) > 1, OpenToNetwork: w.isOpenToNetwork(), LoopbackNames: w.loopbackNames(),
 	}
 	config.PublicSettings = map[string]any{
 		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,

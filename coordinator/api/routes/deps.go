@@ -72,6 +72,8 @@ type Deps struct {
 	Origins      []string            // CORS origins that may use the application routes; see CheckOrigin
 
 	TrustedProxies access.Proxies // proxies whose X-Forwarded-For header gives the caller's address
+	// LoopbackNames are the host names of an API that listens on a loopback address; see checkHost. It is nil for other listeners.
+	LoopbackNames []string
 }
 
 // Consensus is the part of consensus.Node that the API needs. Handlers call it concurrently.

@@ -31,18 +31,3 @@ func (a *api) webUIRoutes() []route.Route {
 		route.Anywhere("/", route.Anyone, route.Raw(nil, nil, a.rejectUnknownRoute), ""),
 	}
 }
-
-// sameOrigin distinguishes requests of the coordinator's web UI from those of other sites.
-var sameOrigin = http.NewCrossOriginProtection() //nolint:gochecknoglobals // never modified
-
-// checkOrigin rejects cross-site writes from browsers (CSRF). Without TLS it is the only protection, because anyone who
-// can reach the coordinator has full access.
-//
-// Clients other than browsers are unaffected. Routes for the app role are exempt, because an application's backend may
-// proxy browser requests with their Origin header. Requests with a token are exempt, because other sites have no token.
-func checkOrigin(rt *route.Route, r *http.Request) error {
-	if rt.Callers&route.App != 0 || r.Header.Get("Authorization") != "" || sameOrigin.Check(r) == nil {
-		return nil
-	}
-	return &wire.Error{Code: wire.CodeDenied, Message: "cross-site browser requests are not allowed: use the coordinator's own web UI"}
-}

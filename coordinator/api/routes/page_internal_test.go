@@ -45,6 +45,7 @@ func TestCSRF_RejectsCrossSiteWrites(t *testing.T) {
 		{"/v1/students/ann/attempts", "http://app.example", http.StatusTeapot},
 	} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://127.0.0.1:7070"+c.path, strings.NewReader("{}"))
+		r.Header.Set("Content-Type", "application/json")
 		if c.origin != "" {
 			r.Header.Set("Origin", c.origin)
 		}

@@ -21,7 +21,10 @@ func (a *api) register(rt route.Route) {
 	a.mux.HandleFunc(rt.Pattern, func(w http.ResponseWriter, r *http.Request) {
 		r, err := a.admit(&rt, r)
 		if err == nil {
-			err = checkOrigin(&rt, r)
+			err = a.checkHost(r)
+		}
+		if err == nil {
+			err = a.checkOrigin(&rt, r)
 		}
 		if err == nil {
 			err = limitBody(&rt, w, r)
