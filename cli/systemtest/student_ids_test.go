@@ -216,3 +216,31 @@ func TestStudentID_IsHiddenFromViewersAndErased(t *testing.T) {
 	says(c.run("job", "run", job(broken), "--set", "name=broken"), true, "pupil-***.csv")
 	c.checkErased("after later extractions")
 }
+
+func TestStudentID_InAFilterIsHiddenFromViewers(t *testing.T) {
+	long(t)
+	t.Parallel()
+	c := newMarkedCluster(t)
+	job := func(filter, dir string) string {
+		return write(t, "job.yaml", pipelineOf(fmt.Sprintf("source: {kind: lake, lake: {url: %q}}", dir), "validate: {drift: false}",
+			"data: {columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: timestamp}, filter: ["+filter+"]}",
+			`schedule: "@yearly"`, "register: {model: dkt}", "gates: {auc: 0.01, accuracy: 0.01, improvement: 0, fold_spread: 0.9}"))
+	}
+	file := job(fmt.Sprintf("{column: user_id, drop: [%s]}, {column: problem_id, drop: [q11, %[1]s]}", c.student), c.school(""))
+	if o := c.run("job", "run", file); o.code != 0 || !strings.Contains(o.out+o.err, `"`+c.student+`"`) {
+		t.Fatalf("got %+v, want a warning that quotes the value", o)
+	}
+	otherCase := "{column: skill_id, drop: [" + c.student + "]}"
+	broken := job(otherCase, c.school("ann,q1,"+strings.ToUpper(c.student)+",1,2024-03-01T09:01:00Z\n"))
+	o := c.run("job", "run", broken, "--set", "name=broken", "--set", "register.model=other", "--set", "course=other")
+	if !strings.Contains(o.out+o.err, "but the rows have only") {
+		t.Fatalf("got %+v, want an error that quotes the value", o)
+	}
+	poll.Until(t, "an alert for the failed job", func() bool { return strings.Contains(string(c.get(c.admin, "/v1/alerts")), "broken") })
+	viewer := c.run("token", "create", "v", "--role", "viewer").out
+	c.checkRoutes("viewer", viewer)
+
+	c.run("apply", "--dry-run", file).expect(t, 0, "")
+	asViewer := slices.Concat(c.env, []string{"COHORT_TOKEN=" + strings.TrimSpace(viewer)})
+	cohort(t, "", asViewer, "apply", "--dry-run", file).expect(t, 255, "requires the role admin or operator")
+}

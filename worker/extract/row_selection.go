@@ -23,7 +23,7 @@ func findUnmatchedFilters(read, attempts *table.Reader) []table.UnmatchedFilter 
 }
 
 // warnOfUnmatchedFilters returns a warning for each result of findUnmatchedFilters. In JSON and Avro sources, a misspelled column name
-// is a likely cause.
+// is a likely cause. privacy.HideFilterWarningsInJSON must recognize each warning that quotes values.
 func warnOfUnmatchedFilters(read, attempts *table.Reader) (warnings []string) {
 	for _, f := range findUnmatchedFilters(read, attempts) {
 		if f.MatchedAny {

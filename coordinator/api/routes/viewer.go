@@ -17,31 +17,43 @@ func seesStudents(r *http.Request) bool {
 	return kindOf(access.Of(r.Context()))&(route.Operators|route.Worker|route.Coordinator) != 0
 }
 
-// hideStudents returns a response as JSON, without the file names and error messages that may identify a student. It
-// replaces error messages in the encoded JSON, because a job's failure reason is copied into many views, such as
+// hideStudents returns a response as JSON, without the file names, error messages and filter values that may identify a
+// student. It replaces errors and warnings in the encoded JSON, because they are copied into many views, such as
 // schedules, studies and alerts.
 func hideStudents(v *state.View, response any) (json.RawMessage, error) {
 	switch r := response.(type) {
 	case wire.JobView:
-		hideInJob(v, r)
+		hideInJob(v, &r)
+		response = r
 	case []wire.JobView:
 		hideInJobs(v, r)
 	case wire.Overview:
 		hideInJobs(v, r.Open)
+	case wire.ScheduleView:
+		hideFiltersInSchedule(&r)
+		response = r
+	case []wire.ScheduleView:
+		for k := range r {
+			hideFiltersInSchedule(&r[k])
+		}
+	case wire.Comparison:
+		hideFiltersInComparison(r.Settings)
+		hideFiltersInComparison(r.Effective)
 	}
 	text, err := json.Marshal(response)
-	return privacy.HideErrorsInJSON(text), err
+	return privacy.HideFilterWarningsInJSON(privacy.HideErrorsInJSON(text)), err
 }
 
 func hideInJobs(v *state.View, jobs []wire.JobView) {
-	for _, j := range jobs {
-		hideInJob(v, j)
+	for k := range jobs {
+		hideInJob(v, &jobs[k])
 	}
 }
 
-// hideInJob redacts a view's result and stages in place. That is safe because the view holds copies of the state's
+// hideInJob redacts a view's file, result and stages in place. That is safe because the view holds copies of the state's
 // records.
-func hideInJob(v *state.View, j wire.JobView) {
+func hideInJob(v *state.View, j *wire.JobView) {
+	hideFiltersInJob(v, j)
 	var settings wire.ExtractSettings
 	for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
 		if s, ok := v.Stage(nil, j.ID, string(kind)); ok {
@@ -58,6 +70,7 @@ func hideInJob(v *state.View, j wire.JobView) {
 		if !privacy.ReadsRawData(s.Kind) {
 			continue
 		}
+		s.Settings = privacy.HideInSettings(s.Settings)
 		s.Result = privacy.HideInResult(s.Result, &settings)
 		s.Reason = privacy.HideStageError(s.Status, s.Reason)
 		for n := range s.TaskList {

@@ -1,6 +1,6 @@
 // Package privacy redacts student IDs from job output, where they can appear in file names and in errors about those
-// files. It hides such file names and errors from users with the viewer role, and removes the IDs of erased students.
-// See coordinator/ops/erasure/DESIGN.md.
+// files. It hides such file names, errors and the values of filters from users with the viewer role, and removes the IDs of
+// erased students. See coordinator/ops/erasure/DESIGN.md.
 package privacy
 
 import (

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/mlflow/search"
 	"cohort/coordinator/experiments/mlflow/tracking"
@@ -159,7 +160,7 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 }
 
 // paramsOf returns a job's stored settings as parameters, and the effective values of the omitted hyperparameters. A value
-// that training has yet to choose is left out.
+// that training has yet to choose is left out. So are the values of filters, because all roles search the same cached runs.
 func paramsOf(settings runs.Settings) map[string]string {
 	values := map[string]any{}
 	for key, value := range settings.Effective {
@@ -169,6 +170,7 @@ func paramsOf(settings runs.Settings) map[string]string {
 		}
 	}
 	maps.Copy(values, settings.Stored)
+	values[privacy.FilterKey] = privacy.HideFilterValues(values[privacy.FilterKey])
 	params := map[string]string{}
 	for key, value := range values {
 		if s, ok := value.(string); ok {

@@ -127,3 +127,18 @@ func TestSearchRuns_OmitsBenchmarks(t *testing.T) {
 		t.Errorf("runs = %v, want none", found)
 	}
 }
+
+func TestSearchRuns_FindsAFilterByItsColumnButNotByItsValues(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	spec := fmt.Sprintf("name: rates\ndata: {events: \"sha256:%064d\", filter: [{column: mail, drop: [ada]}]}\n", 0)
+	c.apply(wire.CmdSubmitJob, wire.SubmitJob{
+		Job:    wire.Job{ID: "a", Name: "rates", Kind: "train", Spec: spec},
+		Stages: []wire.Stage{{Name: "train", Kind: stagekind.Train, Run: jobfile.Batch, Tasks: 1}},
+	})
+	for text, want := range map[string]int{"mail": 1, "ada": 0} {
+		if got := c.search(fmt.Sprintf(`"filter": "params.data.filter LIKE '%%%s%%'"`, text)); len(got) != want {
+			t.Errorf("a search for %q finds %v, want %d runs", text, got, want)
+		}
+	}
+}
