@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
 	"cohort/dkt/simulate"
 	"cohort/kernels"
 )
@@ -72,6 +73,7 @@ func (s *secureSide) start(ctx context.Context, dir string, students int) error 
 	}
 	s.spec = jobfile.DefaultSpec()
 	s.spec.Name = "secure"
+	s.spec.Mask.Key = mask.Public
 	s.spec.Fresh = true
 	s.spec.Data.Events = "sha256:" + hash
 	s.spec.Data.EventsName = "simulated.csv"

@@ -40,7 +40,7 @@ func (s *servingCluster) start(ctx context.Context, a ServingConfig) (err error)
 		Workers: max(1, s.workers), DataDir: s.dir, AtRest: s.atRest, TLS: s.tls, Version: "bench", Logger: slog.New(slog.DiscardHandler),
 	}
 	if a.Known {
-		config.MaskKey = []byte(mask.DefaultKey) // must match the training job, which uses the default key
+		config.MaskKey = []byte(mask.DefaultKey) // must match the training job, which uses the public key
 	}
 	if s.cluster, err = node.Start(ctx, config); err != nil {
 		return err
@@ -72,6 +72,7 @@ func (s *servingCluster) train(ctx context.Context, a ServingConfig) error {
 	}
 	spec := jobfile.DefaultSpecOf(a.Shape.Architecture)
 	spec.Name = benchModel
+	spec.Mask.Key = mask.Public
 	spec.Kind = "pipeline"
 	spec.Data.Events = "sha256:" + hash
 	spec.Data.EventsName = "simulated.csv"

@@ -127,6 +127,9 @@ type Config struct {
 	Retention  wire.Retention // what the leader deletes automatically; defaults to wire.DefaultRetention
 	Audit      audit.Rules    // settings of this coordinator's audit trail
 
+	// MaskReference is the secret reference to MaskKey. Jobs without a key get it, and workers resolve it. It may be empty.
+	MaskReference string
+
 	// PublicSettings are further settings that GET /v1/debug/config reports. They must not contain secrets.
 	PublicSettings map[string]any
 

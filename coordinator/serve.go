@@ -121,6 +121,8 @@ func (n *Node) serveAPI() {
 		Now:        n.cfg.Now,
 		Routes:     n.serviceRoutes(),
 
+		MaskReference: n.cfg.MaskReference,
+
 		State:     n.core.State,
 		Consensus: leaderAPI{n.consensus, n.leader.Leadership},
 		Election:  n.members,

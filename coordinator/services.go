@@ -59,7 +59,7 @@ func (n *Node) openServices() {
 		}).Named("security"),
 		n.leader.Declare(leader.Config{
 			Core: core, Level: n.cfg.Level, Coordinators: n.members.List, Events: n.members.Events(),
-			Moved: n.refreshPeers, Live: n.live().Live,
+			Moved: n.refreshPeers, Live: n.live().Live, MaskReference: n.cfg.MaskReference,
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(), Slow: n.gateway.SlowReplicas,
 			Probe: n.gateway.Probe, Probing: n.gateway.Probing,
 		}).Named("leader"),

@@ -43,7 +43,7 @@ func TestCluster_TrainsWithTLSAndIsRestoredFromABackup(t *testing.T) {
 	u := newUser(t)
 	first := u.startSecureCluster("c", 3, 2)
 	u.do("data", "simulate", "réponses 1.csv", "--students", "300")
-	u.writeFile("job.yaml", pipeline)
+	u.writeFile("job.yaml", pipeline+"mask: {key: public}\n")
 	u.do(first.args("job", "run", "job.yaml")...)
 	want := u.do(first.args("model", "verify", "tutor@1")...)
 	u.do(first.args("operator", "snapshot", "save", "sauvegarde à froid/")...)

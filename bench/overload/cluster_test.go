@@ -113,6 +113,7 @@ func (c *cluster) deploy() {
 	hash, _, err := c.API.Blobs(nil).Put(ctx, &events)
 	must(c.b, err)
 	spec := jobfile.DefaultSpecOf("")
+	spec.Mask.Key = "public"
 	spec.Name, spec.Kind = "bench", "pipeline"
 	spec.Data.Events, spec.Data.EventsName = "sha256:"+hash, "simulated.csv"
 	spec.Train.Epochs, spec.Train.Workers = 1, jobfile.UpTo(1)

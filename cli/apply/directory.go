@@ -108,7 +108,7 @@ func (f *Directory) add(path string) error {
 		err = errors.New("the job has no schedule; add one, or run the job once with \"cohort job run\"")
 	}
 	f.schedules = append(f.schedules, scheduleFile{path, spec})
-	f.addWarnings(path, jobfile.SubmissionWarnings(text, time.Now()))
+	f.addWarnings(path, jobfile.Warnings(text, time.Now()))
 	return jobtext.ExplainError(text, err)
 }
 

@@ -29,6 +29,8 @@ type Change struct {
 	File   string `json:"file,omitempty"` // empty if no file declares the resource any more
 	Action string `json:"action"`
 	Why    string `json:"why,omitempty"`
+	// Warning is the cluster's warning about the file, or empty.
+	Warning string `json:"-"`
 	// Fields lists the settings that differ. A is the current value, and B is the desired value.
 	Fields []fields.Difference `json:"fields,omitempty"`
 	do     func(context.Context) error
@@ -154,8 +156,12 @@ func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[s
 		c.Action = Update
 		c.Fields = fields.Compare(fields.OfYAML(had.Spec), fields.OfYAML(text))
 	}
-	if _, err := p.API.Plan(ctx, text); err != nil { // let the coordinators validate the file too, because they may run a different release
+	plan, err := p.API.Plan(ctx, text) // let the coordinators validate the file too, because they may run a different release
+	if err != nil {
 		return c, err //nolint:wrapcheck // the error already describes the problem
+	}
+	if plan.Warning != "" {
+		c.Warning = s.path + ": " + plan.Warning
 	}
 	c.do = func(ctx context.Context) error {
 		if err := p.Resolve(ctx, &s.spec, dir, true); err != nil {

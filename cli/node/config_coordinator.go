@@ -52,8 +52,8 @@ type CoordinatorFile struct {
 	// AdminToken is a secret reference to a token that authorizes overriding failed gates, even without TLS. It must be
 	// the same on every coordinator.
 	AdminToken string `yaml:"admin_token"`
-	// Mask names the same masking key as the job files. The coordinator uses the key to find a student's earlier answers in
-	// a model's dataset. The coordinator keeps the key only in memory, and always knows the public key too.
+	// Mask names the cluster's mask key. New jobs get this reference, so the workers must be able to resolve it. The coordinator
+	// uses the key to find a student's earlier answers in a dataset. It keeps the key only in memory, and always knows the public key too.
 	Mask jobfile.MaskSpec `yaml:"mask"`
 	// RaftMultiplier scales the Raft heartbeat and election timeouts by a factor from 1 to 10. With a factor of 2, a leader
 	// that is silent for half a second is replaced. Raise the factor on overloaded machines. Default: `2`.
@@ -129,6 +129,6 @@ func (f *CoordinatorFile) Coordinator() Coordinator {
 		Join: f.Join, Advertise: f.Advertise, Insecure: f.Insecure, TLS: f.TLS.settings(), TrustedProxies: f.TrustedProxies,
 		RaftMultiplier: f.RaftMultiplier, MemoryMB: f.MemoryMB, Login: f.Login, Origins: f.CORS.Origins, Alerts: f.Alerts,
 		Backups: f.Backup.schedule(), AtRest: f.AtRest, Retention: f.Retention.rules(), Audit: f.Audit.rules(),
-		ErasureDeadline: f.Erasure.deadline(),
+		ErasureDeadline: f.Erasure.deadline(), MaskReference: f.Mask.Key,
 	}
 }

@@ -53,6 +53,7 @@ type Coordinator struct {
 	TrustedProxies             []string    // IP addresses and CIDR ranges of reverse proxies
 	AdminToken                 string      // authorizes overriding gates; may be empty
 	StaticTokens               access.StaticTokens
+	MaskReference              string             // the secret reference to MaskKey
 	MaskKey                    []byte             // key that masks student IDs; see coordinator.Config
 	RaftMultiplier             int                // scales the Raft timeouts; 0 selects the default
 	MemoryMB                   int64              // 0: all of the process's memory
@@ -238,6 +239,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
 		"trusted_proxies": w.TrustedProxies, "memory_mb": w.MemoryMB,
 	}
+	config.MaskReference = w.MaskReference
 	config.StaticTokens = w.StaticTokens
 	config.PlainAPI = w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.TrustedProxies, err = access.ParseProxies(w.TrustedProxies); err != nil {

@@ -53,6 +53,8 @@ type Config struct {
 	AtRest   atrest.Setting     // encryption of the nodes' data directories
 	TLS      bool               // use TLS, as a cluster on several machines does
 
+	MaskReference string // the secret reference to MaskKey
+
 	Retention wire.Retention // the zero value selects wire.DefaultRetention
 
 	ErasureDeadline time.Duration // how long weights that were trained on an erased student may remain; 0 retrains at once
@@ -124,7 +126,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 		Raft:     "127.0.0.1:0", // the port may change on restart, because a cluster with one voter never dials its Raft address
 		MemoryMB: (usableMemory(0) >> 20) * coordinatorMemoryPercent / 100,
 		Insecure: conf.Insecure, TLS: protected, Version: conf.Version, Logger: conf.Logger, AdminToken: token, MaskKey: conf.MaskKey, Alerts: conf.Alerts, AtRest: conf.AtRest, Retention: conf.Retention,
-		ErasureDeadline: conf.ErasureDeadline,
+		ErasureDeadline: conf.ErasureDeadline, MaskReference: conf.MaskReference,
 	})
 	if err != nil {
 		return err

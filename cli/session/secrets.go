@@ -12,9 +12,17 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
-// MaskKey resolves a key reference on this machine. An empty reference selects the default key.
+// MaskReference returns the value of a flag that names a mask key. Its default is env:MASK_KEY if that variable is set, and else "".
+func (p *Session) MaskReference(flag string) string {
+	if flag == "" && p.Env["MASK_KEY"] != "" {
+		return "env:MASK_KEY"
+	}
+	return flag
+}
+
+// MaskKey resolves a key reference on this machine. An empty reference and mask.Public select the public key.
 func (p *Session) MaskKey(ref string) ([]byte, error) {
-	if ref == "" {
+	if ref == "" || ref == mask.Public {
 		return []byte(mask.DefaultKey), nil
 	}
 	key, err := secret.ResolveIn(ref, "the environment", func(name string) string { return p.Env[name] })

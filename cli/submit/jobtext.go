@@ -66,7 +66,7 @@ func ParseJob(ctx context.Context, p *session.Session, f JobText) (jobfile.Spec,
 		p.Inform("data.columns.item is not set and the log has no default item column: the model reads skills only")
 	}
 	if err == nil {
-		PrintWarnings(p, jobfile.SubmissionWarnings(f.text, time.Now(), f.Set...))
+		PrintWarnings(p, jobfile.Warnings(f.text, time.Now(), f.Set...))
 	}
 	return spec, err
 }
@@ -99,5 +99,12 @@ func (f JobText) ScheduleOverrides() (kept []string) {
 func PrintWarnings(p *session.Session, all []string) {
 	for _, w := range all {
 		p.Inform("warning: %s", w)
+	}
+}
+
+// PrintReplyWarning prints the warning of a response from the cluster, unless the warning is empty.
+func PrintReplyWarning(p *session.Session, warning string) {
+	if warning != "" {
+		PrintWarnings(p, []string{warning})
 	}
 }

@@ -35,6 +35,7 @@ func Submit(
 		return "", err
 	}
 	r, err := api.SubmitJob(ctx, submitRequest(text, overrides))
+	PrintReplyWarning(p, r.Warning)
 	return r.ID, err
 }
 

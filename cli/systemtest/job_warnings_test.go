@@ -52,10 +52,11 @@ func TestJobWarnings_NameThePublicMaskKey(t *testing.T) {
 	text := "name: roster\nkind: features\ndata: {events: " + log + "}\n"
 	job := write(t, "job.yaml", text)
 	for _, args := range [][]string{
-		{"job", "validate", job},
+		{"job", "plan", job},
 		{"job", "run", "--detach", job},
 		{"job", "status", "roster"},
 		{"apply", "--dry-run", write(t, "scheduled.yaml", text+"schedule: "+dailyAt(0)+"\n")},
+		{"job", "run", "--detach", write(t, "scheduled.yaml", text+"schedule: "+dailyAt(0)+"\n")},
 		{"data", "import", log},
 	} {
 		o := cohort(t, "", env, args...)

@@ -59,7 +59,7 @@ func newSecureClusterWith(t *testing.T, settings string) *secureCluster {
 func (c *secureCluster) coordinator(id, more string) {
 	c.t.Helper()
 	host := fmt.Sprintf("127.0.0.%d", len(c.http)+1)
-	text := fmt.Sprintf("id: %s\ndata_dir: %s/%s\n%s", id, c.dir, id, more)
+	text := fmt.Sprintf("id: %s\ndata_dir: %s/%s\nmask: {key: public}\n%s", id, c.dir, id, more)
 	for _, key := range []string{"http", "raft", "gossip", "stream"} {
 		_, port, err := net.SplitHostPort(porttest.Address(c.t))
 		if err != nil {

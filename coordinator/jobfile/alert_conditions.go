@@ -155,7 +155,7 @@ const (
 	// Create a new token with `cohort token create`, give it to the application, and run `cohort token revoke ID`.
 	WhenTokenExpiring = "token-expiring"
 	// WhenMaskKey fires when a coordinator lacks the mask key of a deployed model's current dataset. Students' exported
-	// answers are then missing or outdated. Coordinators always know the public key, which masks jobs without `mask.key`.
+	// answers are then missing or outdated. Coordinators always know the public key.
 	//
 	// Use the same `mask.key` in all job files and coordinator configurations. Run each changed job, and restart each changed
 	// coordinator. See `cohort docs operations`.

@@ -9,6 +9,10 @@ import (
 // PublicMaskRisk describes the consequence of a missing mask key.
 const PublicMaskRisk = "student IDs are masked with a public key, so anyone can match them to known IDs"
 
+// PublicMaskWarning is the warning for a job that gets the public key although its file does not choose that key.
+const PublicMaskWarning = "mask.key is not set: " + PublicMaskRisk + ". For real data, set it to the same reference as the " +
+	"coordinators' mask.key, such as env:MASK_KEY (cohort docs security)"
+
 // InheritsMask reports whether a job takes its model's mask key. A dataset is already masked. An external source keeps its
 // key, because another key would discard the stored answers, which the source may no longer have.
 func (s Spec) InheritsMask() bool {
@@ -24,14 +28,12 @@ func (s Spec) LacksMaskKey() bool {
 	return masksStudents && s.Mask.Key == "" && !s.InheritsMask()
 }
 
-// SubmissionWarnings is like Warnings, but also warns of the public mask key. That warning does not apply to templates and previews,
-// which store no student IDs.
+// SubmissionWarnings is like Warnings, but also warns of the public mask key. It is for a job's stored file, to which the cluster
+// has added any secret key that it has chosen.
 func SubmissionWarnings(text []byte, now time.Time, set ...string) []string {
 	spec, warnings := decodeWithWarnings(text, now, set)
 	if spec != nil && spec.LacksMaskKey() {
-		const advice = "For real data, set it to the same reference as the coordinators' mask.key, " +
-			"such as env:MASK_KEY (cohort docs security)"
-		return append(warnings, "mask.key is not set: "+PublicMaskRisk+". "+advice)
+		return append(warnings, PublicMaskWarning)
 	}
 	return warnings
 }

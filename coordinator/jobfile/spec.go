@@ -103,10 +103,9 @@ type DataSpec struct {
 }
 
 // MaskSpec configures the pseudonymization of student IDs. The worker that imports the events resolves the key.
-// Without a key, cohort uses a fixed key that is not secret, and prints a warning.
 type MaskSpec struct {
-	// Key is a secret reference to the key that masks student IDs: `env:NAME`, `file:PATH` or `vault:PATH#FIELD`.
-	// Without it, a job of kind `score` that reads a file or the attempts uses the key of its model's training job.
+	// Key is a secret reference to the key that masks student IDs: `env:NAME`, `file:PATH` or `vault:PATH#FIELD`. The value
+	// `public` selects a key that everyone knows. A job without this key gets a [default](security.md#the-mask-key).
 	Key string `yaml:"key" json:"key,omitempty"`
 }
 

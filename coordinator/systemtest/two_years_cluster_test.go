@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator/ops/keys"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/mask"
 	"cohort/worker"
 )
 
@@ -88,6 +89,7 @@ func (s *tlsSchool) secureCoordinator(c *coordinator.Config) {
 	credentials := s.openCredentials(wire.RoleCoordinator, c.ID)
 	s.must(keys.RenewFromDisk(credentials, c.DataDir, nil, s.log))
 	c.Credentials = credentials
+	c.MaskReference = mask.Public
 	c.CertificateEnds = credentials.Expiry
 	c.Gossip.Keys = credentials.GossipKeys()
 	c.HTTP = pki.Listen(c.HTTP, credentials.PublicServer(nil), false)

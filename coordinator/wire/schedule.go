@@ -20,6 +20,8 @@ type Schedule struct {
 	Made     int                  `json:"backfills_made"` // number of backfills created so far, from which their ids are derived
 	// StrictReading is true if the job file was stored from feature level 30 on. Other schedules keep the earlier rules for reading rows.
 	StrictReading bool `json:"strict_reading,omitempty"`
+	// MaskKey is the secret reference that the cluster has chosen for the runs, if Spec has no mask.key. It requires feature level 30.
+	MaskKey string `json:"mask_key,omitempty"`
 	Meta
 }
 

@@ -14,8 +14,11 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// DefaultKey is the mask key for jobs that specify none.
+// DefaultKey is the public mask key. It is the same in every installation, and masks the jobs whose stored files name no key.
 const DefaultKey = "cohort default mask key, version 1"
+
+// Public selects DefaultKey where users may otherwise give a secret reference.
+const Public = "public"
 
 // maskBytes is the number of HMAC bytes in a masked ID.
 const maskBytes = 16

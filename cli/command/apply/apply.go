@@ -65,6 +65,7 @@ func (p *program) apply(c *cli.Context) error {
 	}
 	changed := false
 	for k := range changes {
+		submit.PrintReplyWarning(p.Session, changes[k].Warning)
 		if action := changes[k].Action; action == apply.Keep || action == apply.Wait {
 			continue
 		}

@@ -22,7 +22,11 @@ func (p *program) dataImportCommand() *cli.Command {
 		&cli.StringFlag{Name: "name", Usage: "`NAME` of the dataset (default: the file name)"},
 		submit.SetFlag(),
 		&cli.BoolFlag{Name: "preview", Usage: "show the column mapping, the first ten answers, the counts and the warnings; needs no cluster and stores nothing"},
-		&cli.StringFlag{Name: "mask-key", Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD; the reference is resolved on the worker"},
+		&cli.StringFlag{
+			Name: "mask-key",
+			Usage: "secret `KEY` for masking student IDs, given as env:NAME, file:PATH or vault:PATH#FIELD, or public; " +
+				"the reference is resolved on the worker (default: as for a job without mask.key)",
+		},
 	)
 	c := p.Command("import", "FILE", "import an event log as a dataset", session.ClientFlags(flags...), p.dataImport)
 	c.Description = `FILE is a CSV (separated by commas, semicolons or tabs), JSON, Parquet or Excel file,
@@ -40,10 +44,6 @@ func (p *program) dataImport(c *cli.Context) error {
 	submit.PrintWarnings(p.Session, spec.Warnings(time.Now()))
 	if c.Bool("preview") {
 		return p.previewImport(c.Context, spec)
-	}
-	if spec.LacksMaskKey() {
-		const advice = "For real data, pass the same reference as the coordinators' mask.key, such as --mask-key env:MASK_KEY"
-		p.Inform("warning: --mask-key is not set: %s. %s", jobfile.PublicMaskRisk, advice)
 	}
 	api, err := p.Client(c)
 	if err != nil {

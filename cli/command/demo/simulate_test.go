@@ -14,23 +14,17 @@ func TestSimulateStudents_NamesThePublicMaskKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if spec.LacksMaskKey() {
-		t.Error("the job lacks a mask key, want a reference that avoids the warning")
-	}
-	got, _, err := mask.ResolveKey(spec.Mask.Key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != mask.DefaultKey {
-		t.Errorf("mask key = %q, want %q", got, mask.DefaultKey)
+	if spec.Mask.Key != mask.Public {
+		t.Errorf("mask.key = %q, want %q", spec.Mask.Key, mask.Public)
 	}
 }
 
-func TestNamePublicMaskKey_KeepsTheUsersKey(t *testing.T) {
+func TestSimulateStudents_KeepsTheUsersKey(t *testing.T) {
 	t.Parallel()
 	const want = "env:MASK_KEY"
-	spec := jobfile.Spec{Mask: jobfile.MaskSpec{Key: want}}
-	err := namePublicMaskKey(t.TempDir(), &spec)
+	spec := specForSimulation(jobfile.DefaultSpec())
+	spec.Mask.Key = want
+	_, err := simulateStudents(t.Context(), t.TempDir(), &spec)
 	if err != nil {
 		t.Fatal(err)
 	}

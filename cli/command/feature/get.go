@@ -20,13 +20,16 @@ import (
 func (p *program) featureGetCommand() *cli.Command {
 	flags := session.ClientFlags(
 		&cli.StringFlag{Name: "set", Usage: "feature `SET` to read: an ID, an ID prefix or a pipeline name (default: the latest set, if there is only one pipeline)"},
-		&cli.StringFlag{Name: "key", Usage: "secret `KEY` that masks the student ID, given as env:NAME, file:PATH or vault:PATH#FIELD"},
+		&cli.StringFlag{
+			Name:  "key",
+			Usage: "the pipeline's mask `KEY`, given as " + secret.Forms + ", or public (default: env:MASK_KEY if it is set, otherwise public)",
+		},
 		&cli.StringFlag{Name: "at", Usage: "compute the features from the events before this `TIME`: YYYY-MM-DD, RFC 3339 or Unix microseconds"},
 		&cli.IntFlag{Name: "events", Usage: "also show the student's last `N` answers"},
 	)
 	c := p.Command("get", "STUDENT", "show a student's features", flags, p.featureGet)
-	c.Description = `The student ID is masked on this machine. If the pipeline sets mask.key, pass the same key with
---key. Without --key, an ID of 32 hexadecimal digits is treated as already masked.`
+	c.Description = `The student ID is masked on this machine. Without --key, an ID of 32 hexadecimal digits is treated as
+already masked, and a feature set with the public key is read with that key.`
 	return c
 }
 
@@ -102,26 +105,31 @@ func defaultFeatureSet(ctx context.Context, api *client.Client) (string, error) 
 	return "", exitcode.Usagef("--set is required because several pipelines have features; choose one of %s", strings.Join(names, ", "))
 }
 
-// maskFor returns the masked form of a student ID. ref is a secret reference to the mask key. It is an error if the
-// key's fingerprint differs from the given one, which comes from the feature set's dataset.
-func (p *program) maskFor(fingerprint, student, ref string) (string, error) {
-	if ref == "" && isMasked(student) {
+// maskFor returns the masked form of a student ID. flag is the value of --key. It is an error if the key's fingerprint differs from
+// the given fingerprint, which comes from the feature set's dataset.
+func (p *program) maskFor(fingerprint, student, flag string) (string, error) {
+	if flag == "" && isMasked(student) {
 		return student, nil
+	}
+	if public := mask.New([]byte(mask.DefaultKey)); flag == "" && public.Fingerprint() == fingerprint {
+		p.Inform("warning: the feature set's student IDs are masked with the public key. To omit this warning, pass --key public")
+		return public.Mask(student), nil
+	}
+	ref := p.MaskReference(flag)
+	if ref == "" {
+		return "", exitcode.Usagef("the feature set's student IDs are masked with a custom key: pass it with --key " +
+			secret.Forms + ", set MASK_KEY, or give a masked ID")
 	}
 	key, err := p.MaskKey(ref)
 	if err != nil {
 		return "", exitcode.Usagef("--key: %v", err)
 	}
 	m := mask.New(key)
-	switch {
-	case m.Fingerprint() == fingerprint:
-		return m.Mask(student), nil
-	case ref == "":
-		return "", exitcode.Usagef("the feature set's student IDs are masked with a custom key: pass it with --key " +
-			secret.Forms + ", or give a masked ID")
+	if m.Fingerprint() != fingerprint {
+		return "", exitcode.Usagef("--key %s is not the key that masks the feature set's student IDs (the given key has fingerprint "+
+			"%s, but the set's key has fingerprint %s)", ref, m.Fingerprint(), fingerprint)
 	}
-	return "", exitcode.Usagef("--key %s is not the key that masks the feature set's student IDs (the given key has fingerprint "+
-		"%s, but the set's key has fingerprint %s)", ref, m.Fingerprint(), fingerprint)
+	return m.Mask(student), nil
 }
 
 // isMasked reports whether an ID looks like a masked ID.

@@ -34,7 +34,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 # log: info              # debug | info | warn | error; SIGHUP reloads log, alerts and backup
 # log_format: text       # text | json
 # admin_token: env:COHORT_ADMIN   # token that allows overriding gates; use the same value on all coordinators
-# mask: {key: "env:MASK_KEY"}     # the job files' mask key; lets students start with their history from the model's dataset
+# mask: {key: "env:MASK_KEY"}     # masks student IDs in new jobs, and finds their histories; the workers need it too
 # login:                 # single sign-on through an OpenID Connect provider; see "cohort docs authentication"
 #   issuer: https://login.example.org
 #   client_id: cohort

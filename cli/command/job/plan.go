@@ -46,6 +46,7 @@ func (p *program) jobPlan(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	submit.PrintReplyWarning(p.Session, plan.Warning)
 	idOf := func(s wire.PlannedStage) string { return s.Name }
 	err = session.PrintList(p.Session, plan.Stages, idOf, "STAGE | KIND | TASKS | AFTER | ACTION | WHY", func(s wire.PlannedStage) []string {
 		return []string{s.Name, string(s.Kind), fmt.Sprint(s.Tasks), humanize.ValueOrDash(strings.Join(s.After, ",")), string(s.Action), s.Why}

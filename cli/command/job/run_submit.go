@@ -86,8 +86,12 @@ func (p *program) storeSchedule(c *cli.Context, api *client.Client, f submit.Job
 		return err
 	}
 	q := wire.ScheduleRequest{Spec: text, CheckIndex: submit.CheckRequest(c).CheckIndex, KeepDeployment: f.HasRunOverrides()}
-	if _, err := api.PutSchedule(c.Context, q); err != nil {
+	stored, err := api.PutSchedule(c.Context, q)
+	if err != nil {
 		return err
+	}
+	if !f.HasRunOverrides() { // otherwise the run is submitted separately, and gets its own warning
+		submit.PrintReplyWarning(p.Session, stored.Warning)
 	}
 	s, err := api.Schedule(c.Context, spec.Name)
 	if err != nil {

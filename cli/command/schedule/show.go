@@ -40,6 +40,9 @@ func (p *program) printSchedule(s wire.ScheduleView) error {
 	if s.When.FinishBy != "" {
 		p.Printf(", finish by %s", s.When.FinishBy)
 	}
+	if s.MaskKey != "" {
+		p.Printf(", mask key %s", humanize.OneLine(s.MaskKey))
+	}
 	p.Printf("\n")
 	if err := p.printScheduledRuns(s); err != nil || len(s.Backfills) == 0 {
 		return err

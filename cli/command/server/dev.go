@@ -34,7 +34,7 @@ func (p *program) devCommand() *cli.Command {
 		&cli.BoolFlag{Name: "temporary", Usage: "store the data in a temporary directory that is removed on exit"},
 		&cli.StringFlag{
 			Name: "mask-key",
-			Usage: "`REFERENCE` to the job files' mask.key, so that students start with their history from the model's dataset " +
+			Usage: "`REFERENCE` to the key that masks student IDs in new jobs, and finds students' histories in datasets " +
 				"(default: env:MASK_KEY if that variable is set, otherwise the public key)",
 		},
 		&cli.StringFlag{
@@ -69,10 +69,7 @@ func (p *program) dev(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	ref := c.String("mask-key")
-	if ref == "" && p.Env["MASK_KEY"] != "" {
-		ref = "env:MASK_KEY"
-	}
+	ref := p.MaskReference(c.String("mask-key"))
 	maskKey, err := p.MaskKey(ref)
 	if err != nil {
 		return exitcode.Usagef("--mask-key: %v", err)
@@ -84,7 +81,7 @@ func (p *program) dev(c *cli.Context) (err error) {
 	cluster, err := node.Start(c.Context, node.Config{
 		Alerts: alerts, Workers: c.Int("workers"), DataDir: dir, HTTP: c.String("http"), Insecure: c.Bool("insecure"),
 		Kernels: c.String("kernels"), Exec: c.StringSlice("exec"), Version: p.Version, Logger: log, MaskKey: maskKey,
-		ErasureDeadline: deadline,
+		ErasureDeadline: deadline, MaskReference: ref,
 	})
 	if err != nil {
 		return err

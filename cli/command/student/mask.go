@@ -19,7 +19,10 @@ import (
 
 func (p *program) studentMaskCommand() *cli.Command {
 	flags := []cli.Flag{
-		&cli.StringFlag{Name: "key", Usage: "secret `KEY` of the job's mask.key, given as " + secret.Forms + " (default: the public default key)"},
+		&cli.StringFlag{
+			Name:  "key",
+			Usage: "the job's mask `KEY`, given as " + secret.Forms + ", or public (default: env:MASK_KEY if it is set, otherwise public)",
+		},
 		&cli.StringFlag{Name: "file", Usage: "read the IDs from `FILE`, in CSV or another format that an import reads"},
 		&cli.StringFlag{Name: "column", Usage: "`COLUMN` of --file with the student IDs (default: detected by name)"},
 	}
@@ -53,7 +56,8 @@ func (p *program) studentMask(c *cli.Context) error {
 	case c.IsSet("file") && !c.IsSet("output"):
 		p.Format = "csv"
 	}
-	key, err := p.MaskKey(c.String("key"))
+	ref := p.MaskReference(c.String("key"))
+	key, err := p.MaskKey(ref)
 	if err != nil {
 		return exitcode.Usagef("--key: %v", err)
 	}
@@ -73,8 +77,8 @@ func (p *program) studentMask(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if !c.IsSet("key") {
-		p.Inform("The IDs are masked with the default key. If the job sets mask.key, pass the same key with --key.")
+	if ref == "" {
+		p.Inform("warning: MASK_KEY is not set, so the IDs are masked with the public key. Pass the job's key with --key, or --key public")
 	}
 	return p.printMasked(all)
 }

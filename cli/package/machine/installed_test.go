@@ -131,6 +131,7 @@ func (h host) join(first host, role string) {
 
 // smallJob trains in seconds, with two workers, on simulated events.
 const smallJob = `name: small
+mask: {key: public}
 data: {events: events.csv}
 model: {kind: dkt, hidden: 8}
 train: {workers: 2, epochs: 2}

@@ -31,6 +31,8 @@ type Deps struct {
 
 	// KnownMasks has the fingerprints of the mask keys with which this coordinator reads histories.
 	KnownMasks []string
+	// MaskReference is the secret reference in this coordinator's mask.key, which new jobs get by default. It may be empty.
+	MaskReference string
 
 	// The cluster.
 	State     *state.Store

@@ -112,12 +112,17 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 		Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, Spec: q.Spec, SpecHash: hashText(q.Spec), When: spec.Schedule.Filled(),
 		StrictReading: run.ReadsStrictly(),
 	}
+	if s.MaskKey, err = submission.ScheduleMask(run.Level); err != nil {
+		return wire.SubmitReply{}, service.Invalid("%v", err)
+	}
 	if s.Next, err = a.nextScheduledRun(s.Name, s.When); err != nil {
 		return wire.SubmitReply{}, err
 	}
 	c := wire.PutSchedule{Schedule: s, CheckIndex: q.CheckIndex}
 	c.Deploy = a.deploySettings(r.Context(), spec, wire.SubmitRequest{KeepDeployment: q.KeepDeployment})
-	return a.admitModel(spec, s.Name, func() (wire.SubmitReply, error) { return a.proposeForID(r, wire.CmdPutSchedule, c) })
+	reply, err := a.admitModel(spec, s.Name, func() (wire.SubmitReply, error) { return a.proposeForID(r, wire.CmdPutSchedule, c) })
+	reply.Warning = submission.MaskWarning()
+	return reply, err
 }
 
 func hashText(text string) string {
@@ -177,7 +182,7 @@ func (a *api) triggerSchedule(r *http.Request) (wire.TriggerReply, error) {
 	}
 	c := wire.TriggerSchedule{Schedule: s.Name, At: a.Now().UnixMilli()}
 	v := a.State.Read()
-	run := expand.Run{Level: v.Level(), State: v}
+	run := expand.Run{Level: v.Level(), State: v, MaskReference: a.MaskReference}
 	if c.Job, c.Stages, err = periodic.RunOf(s, wire.Firing{At: c.At, By: wire.ByTrigger}, run); err != nil {
 		return wire.TriggerReply{}, service.Invalid("%v", err)
 	}

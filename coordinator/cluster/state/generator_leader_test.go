@@ -31,7 +31,7 @@ func (g *generator) runLeader() {
 // runSchedules proposes the real scheduler's decisions about schedules and backfills.
 func (g *generator) runSchedules() {
 	g.proposeAll(periodic.Rewinds(g.view(), g.now))
-	due, _ := periodic.Due(g.view(), g.now)
+	due, _ := periodic.Due(g.view(), g.now, "")
 	g.proposeAll(due)
 }
 

@@ -8,7 +8,7 @@ kind: pipeline
 data:
   events: events.csv                   # your log, or a sample from "cohort data simulate events.csv"
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
-# mask: {key: env:MASK_KEY}            # secret that masks student IDs; the default key is public
+# mask: {key: env:MASK_KEY}            # secret that masks student IDs (default: the cluster's); public for simulated students
 model: {kind: rekt}
 # cross_validate: {folds: 5}
 # tune: {trials: 6, space: {train.lr: {low: 0.002, high: 0.03, log: true}}}
@@ -38,7 +38,7 @@ data:
   # further columns: elapsed: response_ms, elapsed_unit: ms
   # to report accuracy for each group of students, add to columns: groups: [school, grade]
   multi_skill: combine
-mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs; without it, IDs can be guessed
+mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs
 validate:                              # data quality gates; a failed gate stops the pipeline
   completeness: 0.95                   # minimum fraction of rows that are complete events
   nulls: 0.05                          # maximum fraction of empty values in a column
@@ -101,7 +101,7 @@ data:
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
   # for the features of response times, add to columns: elapsed: response_ms, elapsed_unit: ms
   # filter: [{column: type, keep: [answer]}]   # if the source also has other events, such as logins
-mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs; without it, IDs can be guessed
+mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs
 validate:                              # data quality gates; after a failed gate, the previous tables stay current
   completeness: 0.95                   # minimum fraction of rows that are complete events
   nulls: 0.05                          # maximum fraction of empty values in a column
@@ -127,7 +127,7 @@ schedule:
   max_wait: 7d                         # or after 7 days with any new answer
 source: {kind: attempts}               # the answers recorded through /v1/students
 # data: {lookup: {file: skills.csv, on: skill, take: [name]}, columns: {skill_name: name}}   # skill names for the web UI
-# mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
+# mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs (default: the cluster's)
 split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}
 train: {workers: 8}                    # use up to 8 workers; their number does not affect the model

@@ -17,6 +17,8 @@ type Submission struct {
 	Stages []wire.Stage
 	// ReadsCleaned is true if a cleaned dataset replaces the uploaded events and folds.
 	ReadsCleaned bool
+	// writtenMask is the submitted file's mask section.
+	writtenMask jobfile.MaskSpec
 }
 
 // Hash returns the SHA-256 of the text, in hex.
@@ -48,13 +50,13 @@ func expandText(text string, run Run) (Submission, error) {
 	if !run.usesStudyData { // the job file must describe the study's dataset, which has no later exclusions
 		completed = withExclusions(completed, run.State)
 	}
-	completed.Mask, err = chooseMask(spec, run.State)
+	completed.Mask, err = chooseMask(spec, run)
 	if err != nil {
 		return Submission{}, err
 	}
 	hasNewRules := !slices.Equal(completed.NamedRules(), spec.NamedRules())
 	hasNewExclusions := len(completed.Data.Exclude) > len(spec.Data.Exclude)
-	s := Submission{Spec: completed, Text: text}
+	s := Submission{Spec: completed, Text: text, writtenMask: spec.Mask}
 	if hasNewRules || hasNewExclusions || completed.Mask != spec.Mask {
 		s.Text, err = s.Spec.Text()
 		if err != nil {

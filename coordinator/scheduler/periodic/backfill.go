@@ -23,10 +23,10 @@ func BackfillPriority(schedule int) int {
 }
 
 // stepBackfills returns the next step of each open backfill that can make progress.
-func stepBackfills(v *state.View) []scheduler.Decision {
+func stepBackfills(run expand.Run) []scheduler.Decision {
 	var all []scheduler.Decision
-	for _, b := range v.OpenBackfills() {
-		if c, ok := stepBackfill(v, b); ok {
+	for _, b := range run.State.OpenBackfills() {
+		if c, ok := stepBackfill(run, b); ok {
 			all = append(all, scheduler.Decision{Number: wire.CmdStepBackfill, Body: c})
 		}
 	}
@@ -36,7 +36,8 @@ func stepBackfills(v *state.View) []scheduler.Decision {
 // stepBackfill returns the command that counts a backfill's finished runs and, if possible, starts its next run. No run
 // starts if this release cannot parse the backfill's time zone or cron expression. If the run's job file is invalid,
 // the command carries the error. The second result is false if there is nothing to do.
-func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
+func stepBackfill(run expand.Run, b *wire.Backfill) (wire.StepBackfill, bool) {
+	v := run.State
 	c := wire.StepBackfill{ID: b.ID}
 	running := 0
 	for _, id := range b.Active {
@@ -64,9 +65,11 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 		c.Next = following
 	}
 
-	run := expand.Run{At: c.At, Backfill: true, Level: v.Level(), State: v}
+	run.At = c.At
+	run.Backfill = true
 	if s, ok := v.Schedule(nil, b.Schedule); ok {
 		run.EarlierReading = !s.StrictReading
+		run.ScheduleMask = s.MaskKey
 	}
 	c.Job, c.Stages, err = expandJob(backfillJob(b, c.At), run)
 	if err != nil {

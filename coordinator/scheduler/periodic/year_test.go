@@ -115,7 +115,7 @@ func (l *simulation) lead() (next int64) {
 	for {
 		l.end()
 		v := l.Store.Read()
-		decisions, wake := periodic.Due(v, l.Now)
+		decisions, wake := periodic.Due(v, l.Now, "")
 		next = wake
 		if len(decisions) == 0 {
 			decisions, _, _ = placement.Decide(v, l.Now, placement.Queue{})

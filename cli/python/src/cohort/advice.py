@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from cohort.jobfile import merge_keys
 
 # The cluster quotes each setting that it advises as a line of a job file.
-_SETTING = r'"((?:data|validate)(?:\.\w+)+): ([^"]+)"'
+_SETTING = r'"((?:data|mask|validate)(?:\.\w+)+): ([^"]+)"'
 _ADVICE = re.compile(f"{_SETTING}(?: and {_SETTING})?")
 
 

@@ -6,12 +6,13 @@ import hmac
 import os
 import re
 import unicodedata
+import warnings
 from collections.abc import Iterable
 from pathlib import Path
 
 from cohort.names import EXACT_FLOATS, normalize_id, normalize_name, strip_space
 
-_DEFAULT_KEY = b"cohort default mask key, version 1"
+_PUBLIC_KEY = b"cohort default mask key, version 1"
 
 _SHORTENED = re.compile(r"[0-9][.,][0-9]+E\+[0-9]{2,}|[0-9]E\+[0-9]{2}")
 _LONG_FLOAT = re.compile(r"-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}|-?[0-9]{16,}\.0+")
@@ -27,12 +28,13 @@ def mask_ids(ids: Iterable[object], key: str | bytes | None = None) -> list[str 
     characters and the Unicode form do not matter, and 12.0 is 12. An empty or missing ID gives None. An ID that has
     lost digits, such as 1.23E+15, raises ValueError.
 
-    key is the job's mask.key: ``"env:NAME"``, ``"file:PATH"``, or the secret itself as bytes. The default is the public
-    key of jobs without mask.key. The function needs no cluster.
+    key is the job's mask.key: ``"env:NAME"``, ``"file:PATH"``, ``"public"``, or the secret itself as bytes. The
+    default is the variable MASK_KEY if it is set, and otherwise the public key, with a warning. The function needs no
+    cluster.
     """
     if isinstance(ids, (str, bytes)) or len(getattr(ids, "shape", ())) > 1:
         raise TypeError(f"ids is a {type(ids).__name__}: pass a list or one column of student IDs")
-    secret = _resolve_key(key)
+    secret = _resolve_key(_default_key() if key is None else key)
     known: dict[str, str | None] = {}
     masked = []
     for k, value in enumerate(ids.to_pylist() if hasattr(ids, "to_pylist") else ids):
@@ -70,10 +72,19 @@ def _find_problem(name: str) -> str | None:
     return None
 
 
-def _resolve_key(key: str | bytes | None) -> bytes:
+def _default_key() -> str:
+    """Return the key for a call of mask_ids that names none."""
+    if os.environ.get("MASK_KEY"):
+        return "env:MASK_KEY"
+    message = 'MASK_KEY is not set, so the IDs are masked with the public key: pass the job\'s key, or key="public"'
+    warnings.warn(message, stacklevel=3)
+    return "public"
+
+
+def _resolve_key(key: str | bytes) -> bytes:
     """Return the secret that key names. Errors never repeat a literal secret."""
-    if key is None:
-        return _DEFAULT_KEY
+    if isinstance(key, str) and key == "public":
+        return _PUBLIC_KEY
     if isinstance(key, bytes):
         if not key:
             raise ValueError("key is empty")
@@ -87,7 +98,7 @@ def _resolve_key(key: str | bytes | None) -> bytes:
     elif kind == "vault":
         raise ValueError('key refers to Vault: read the secret and pass it as bytes, or use "cohort student mask"')
     else:
-        raise ValueError('key is not a reference: pass "env:NAME", "file:PATH", or the secret itself as bytes')
+        raise ValueError('key is not a reference: pass "env:NAME", "file:PATH", "public", or the secret itself as bytes')
     if not secret:
         raise ValueError(f"key {key} is empty or not set")
     return secret

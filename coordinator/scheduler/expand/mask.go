@@ -1,0 +1,126 @@
+package expand
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/mask"
+)
+
+var errNoMaskKey = errors.New("the job has no mask key, and anyone could match its pseudonyms to known student IDs: " +
+	`give all nodes a secret in MASK_KEY, and add 'mask: {key: "env:MASK_KEY"}' to the coordinators' configuration or to the job ` +
+	`file (for an import: --mask-key env:MASK_KEY). For simulated students, set "mask.key: public" (cohort docs security)`)
+
+// chooseMask returns the mask section of a new job. The section stays empty if the job gets the public key without naming it, so
+// that the job has a warning.
+func chooseMask(spec jobfile.Spec, run Run) (jobfile.MaskSpec, error) {
+	switch {
+	case spec.Mask.Key == mask.Public && run.Level < featurelevel.SecretMasks:
+		return jobfile.MaskSpec{}, nil // older nodes cannot parse this value, and use the public key by default
+	case run.State == nil:
+		return spec.Mask, nil
+	case spec.InheritsMask():
+		return findModelMask(spec, run.State)
+	case spec.LacksMaskKey():
+		key, err := findDefaultKey(&spec, run)
+		return jobfile.MaskSpec{Key: secretReference(key)}, err
+	}
+	return spec.Mask, nil
+}
+
+// findDefaultKey returns the reference for a job that names no key. A job keeps its key, because stored answers cannot move to
+// another key. So does a cluster that has used only the public key, because its users join their tables to those pseudonyms.
+func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
+	if run.ScheduleMask != "" {
+		return run.ScheduleMask, nil
+	}
+	if study, ok := run.State.Job(nil, run.Extends); ok {
+		extended, _, err := ParseStored(study)
+		return extended.Mask.Key, err
+	}
+	if key, ok := run.State.EarlierMaskKey(spec); ok {
+		return key, nil
+	}
+	switch {
+	case hasOnlyPublicDatasets(run.State):
+		return "", nil
+	case run.MaskReference == "" && run.NeedsMaskKey && run.Level >= featurelevel.SecretMasks:
+		return "", errNoMaskKey
+	}
+	return run.MaskReference, nil
+}
+
+// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key.
+func hasOnlyPublicDatasets(v *state.View) bool {
+	public := mask.New([]byte(mask.DefaultKey)).Fingerprint()
+	all := v.Datasets(nil)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(d *wire.Dataset) bool { return d.Mask != public })
+}
+
+// secretReference returns a value of mask.key, or "" if the value selects the public key.
+func secretReference(key string) string {
+	if key == mask.Public {
+		return ""
+	}
+	return key
+}
+
+// ScheduleMask returns wire.Schedule.MaskKey for a schedule of the submitted file. A schedule keeps its file as it was submitted,
+// so that clients and the cluster recognize an unchanged file.
+func (s Submission) ScheduleMask(level int) (string, error) {
+	submitted := s.Spec
+	submitted.Mask = s.writtenMask
+	switch {
+	case level < featurelevel.SecretMasks && s.writtenMask.Key == mask.Public:
+		return "", errors.New("a schedule with mask.key public requires a finished cluster upgrade; run cohort operator upgrade finish")
+	case level < featurelevel.SecretMasks || !submitted.LacksMaskKey():
+		return "", nil
+	}
+	return s.Spec.Mask.Key, nil
+}
+
+// MaskWarning returns a warning if the job gets the public key without naming it, and otherwise "".
+func (s Submission) MaskWarning() string {
+	if s.Spec.LacksMaskKey() && s.writtenMask.Key == "" {
+		return jobfile.PublicMaskWarning
+	}
+	return ""
+}
+
+// findModelMask returns the mask section of the job that created a scoring job's model version, so that the scores can be joined to
+// that job's data.
+func findModelMask(spec jobfile.Spec, v *state.View) (jobfile.MaskSpec, error) {
+	if spec.Data.Events == erasedUpload {
+		return findCleanedMask(spec, v), nil
+	}
+	version, ok := v.ScoredVersion(ScoreSettings(spec))
+	if !ok || !version.HasWeights() {
+		return spec.Mask, nil // the submission or the score stage reports this
+	}
+	job, ok := v.Job(nil, version.Job)
+	if !ok {
+		return spec.Mask, fmt.Errorf("the mask key of %s@%d is unknown, because job %s no longer exists: set mask.key",
+			version.Model, version.Version, version.Job)
+	}
+	trained, _, err := ParseStored(job)
+	if err != nil {
+		return spec.Mask, fmt.Errorf("the mask key of %s@%d is unknown, so set mask.key: %w", version.Model, version.Version, err)
+	}
+	return trained.Mask, nil
+}
+
+// findCleanedMask returns the mask section of the newest run that read the job's erased upload. The cleaned dataset that
+// replaces the upload cannot be masked again.
+func findCleanedMask(spec jobfile.Spec, v *state.View) jobfile.MaskSpec {
+	for _, j := range v.JobsNamed(nil, spec.Name, 0) {
+		if earlier, erased, err := ParseStored(j); err == nil && erased {
+			return earlier.Mask
+		}
+	}
+	return spec.Mask
+}
