@@ -26,11 +26,11 @@ func newRelease(t *testing.T, namespace string) *release {
 	return r
 }
 
-// installAndServe installs the chart with its default values, and deploys a small model on two workers.
+// installAndServe installs the chart with its default values and the public mask key, and deploys a small model on two workers.
 func installAndServe(t *testing.T, namespace string) *release {
 	t.Helper()
 	r := newRelease(t, namespace)
-	r.install("cli/package/helm")
+	r.install("cli/package/helm --set coordinators.config.mask.key=public")
 	r.logIn()
 	r.deployModel()
 	return r

@@ -40,7 +40,7 @@ class EvaluationTest(unittest.TestCase):
         latest = answers[answers["time"] >= START + timedelta(days=17)]
         held_out = model.predictions().merge(latest, left_on="id", right_on="key", how="outer")
         self.assertEqual((len(held_out), model.results()["answers"]["rekt"]), (len(latest), len(latest)))
-        self.assertEqual(list(held_out["student_x"]), cohort.mask_ids(held_out["student_y"]))
+        self.assertEqual(list(held_out["student_x"]), cohort.mask_ids(held_out["student_y"], "public"))
         self.assertEqual(list(held_out["right"]), list(held_out["correct"]))
 
         groups = model.student_groups().set_index("value")

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unicodedata
 import unittest
+import warnings
 from importlib import import_module
 from pathlib import Path
 from unittest import mock
@@ -15,6 +16,7 @@ import pandas as pd
 import polars as pl
 
 import cohort
+from cohort.advice import restate_for_train
 from cohort.local import find_binary, start_cluster
 
 AWKWARD = [
@@ -63,24 +65,36 @@ class MaskTest(unittest.TestCase):
         characters = [chr(c) for c in (*range(0x20, 0xD800), *range(0xF900, 0x20000), *range(0xE0000, 0xE0200))]
         old = [c for c in characters if unicodedata.ucd_3_2_0.category(c) != "Cn" or not unicodedata.decomposition(c)]
         ids = [f"{c}\u200d a{c}\u200c\u0628" for c in old]
-        masked = zip(ids, cohort.mask_ids(ids), run_command(lines=ids), strict=True)
+        masked = zip(ids, cohort.mask_ids(ids, "public"), run_command(lines=ids), strict=True)
         self.assertEqual([ascii(text) for text, got, want in masked if got != want], [])
 
     def test_columns_of_all_libraries_give_the_same_result(self) -> None:
-        want = [cohort.mask_ids(["12"])[0], None]
+        want = [cohort.mask_ids(["12"], "public")[0], None]
         for ids in (
             [12, None], [12.0, float("nan")], [b"12", " "], pd.Series([12, None]), pd.Series([12, None], dtype="Int64"),
             pl.Series([12, None]), import_module("pyarrow").chunked_array([[12], [None]]),
         ):  # fmt: skip
-            self.assertEqual(cohort.mask_ids(ids), want, ids)
+            self.assertEqual(cohort.mask_ids(ids, "public"), want, ids)
 
     def test_ids_that_have_lost_digits_are_rejected(self) -> None:
         for bad in ("1.23E+15", "1E+05", 2.0**60, "12345678901234567.0"):
             with self.assertRaisesRegex(ValueError, r"ids\[1\]"):
-                cohort.mask_ids(["ada", bad])
+                cohort.mask_ids(["ada", bad], "public")
         for wrong in ("ada", pd.DataFrame({"id": ["ada"]})):
             with self.assertRaises(TypeError):
                 cohort.mask_ids(wrong)
+
+    def test_key_defaults_to_the_variable(self) -> None:
+        public = run_command("--key", "public", "ada")
+        with mock.patch.dict(os.environ, {"MASK_KEY": "secret"}), warnings.catch_warnings():
+            warnings.simplefilter("error")
+            self.assertEqual(cohort.mask_ids(["ada"]), cohort.mask_ids(["ada"], b"secret"))
+            self.assertEqual(cohort.mask_ids(["ada"], "public"), public)
+        with mock.patch.dict(os.environ, {"MASK_KEY": ""}), self.assertWarnsRegex(UserWarning, "MASK_KEY"):
+            self.assertEqual(cohort.mask_ids(["ada"]), public)
+
+    def test_advice_on_the_key_is_an_argument_of_train(self) -> None:
+        self.assertEqual(restate_for_train('set "mask.key: public"'), "set settings={'mask': {'key': 'public'}}")
 
     def test_key_is_a_reference_or_bytes(self) -> None:
         with mock.patch.dict(os.environ, {"MASK_KEY": " secret"}):

@@ -131,6 +131,6 @@ class TrainingFrameTest(unittest.TestCase):
 
         held_out = model.predictions().merge(tidy, left_on="id", right_on="key", suffixes=("", "_given"))
         self.assertEqual(len(held_out), model.results()["answers"]["rekt"])
-        self.assertEqual(list(held_out["student"]), cohort.mask_ids(held_out["who"]))
+        self.assertEqual(list(held_out["student"]), cohort.mask_ids(held_out["who"], "public"))
         for exported, given in (("right", "right_given"), ("time", "when"), ("item", "task")):
             self.assertEqual(list(held_out[exported]), list(held_out[given]))

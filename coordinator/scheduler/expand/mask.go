@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -55,10 +56,11 @@ func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
 	return run.MaskReference, nil
 }
 
-// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key.
+// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key. Benchmarks do
+// not count, because timing simulated students must not decide the key of real students.
 func hasOnlyPublicDatasets(v *state.View) bool {
 	public := mask.New([]byte(mask.DefaultKey)).Fingerprint()
-	all := v.Datasets(nil)
+	all := slices.DeleteFunc(v.Datasets(nil), func(d *wire.Dataset) bool { return strings.HasSuffix(d.Name, wire.BenchmarkSuffix) })
 	return len(all) > 0 && !slices.ContainsFunc(all, func(d *wire.Dataset) bool { return d.Mask != public })
 }
 

@@ -25,6 +25,8 @@ train: {epochs: 2}
 		"source": {old: "/exports", new: "/other", wantError: true},
 		"data":   {old: "user", new: "pupil", wantError: true},
 		"mask":   {old: "env:KEY", new: "env:OTHER", wantError: true},
+		"no key": {old: `mask: {key: "env:KEY"}`, new: ""},
+		"public": {old: "env:KEY", new: "public", wantError: true},
 		"split":  {old: "seed: 1", new: "seed: 2", wantError: true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -3,7 +3,6 @@ name: small
 kind: pipeline
 course: simulated
 data: {events: events.csv}
-mask: {key: public}
 model: {kind: rekt}
 train: {workers: 2, epochs: 2}
 gates: {auc: 0, accuracy: 0}

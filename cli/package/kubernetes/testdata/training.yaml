@@ -1,6 +1,5 @@
 # A training run that needs two workers that can reach each other.
 name: again
 data: {events: events.csv}
-mask: {key: public}
 model: {kind: dkt, hidden: 8}
 train: {workers: 2, epochs: 3}
