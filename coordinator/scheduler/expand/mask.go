@@ -41,8 +41,9 @@ func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
 		return run.ScheduleMask, nil
 	}
 	if study, ok := run.State.Job(nil, run.Extends); ok {
-		extended, _, err := ParseStored(study)
-		return extended.Mask.Key, err
+		if extended, _, err := ParseStored(study); err == nil {
+			return extended.Mask.Key, nil
+		}
 	}
 	if key, ok := run.State.EarlierMaskKey(spec); ok {
 		return key, nil

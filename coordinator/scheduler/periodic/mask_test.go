@@ -19,7 +19,7 @@ func TestDue_GivesRunsTheMaskKeyOfTheirSchedule(t *testing.T) {
 			Schedule: "s", Kind: s.Kind, Spec: file, Cron: when.Cron, Zone: when.Zone,
 			From: noon - hour, To: noon, Next: noon - hour, Total: 1, Parallel: 1,
 		}
-		c.Must(wire.CmdStartBackfill, wire.StartBackfill{Backfill: b})
+		c.Must(wire.CmdPutBackfill, wire.PutBackfill{Backfill: b})
 		for range 2 { // a run first becomes due, and then starts
 			decisions, _ := periodic.Due(c.Store.Read(), c.Now, "env:CLUSTER")
 			for _, d := range decisions {
