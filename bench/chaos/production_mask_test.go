@@ -55,7 +55,11 @@ func TestProduction_MasksAGeneratedJobWithItsKey(t *testing.T) {
 	awaitHistory("1")
 
 	t.Log("an erasure finds the student")
-	p.cohort("student", "forget", "1", "--yes", "--wait")
+	p.cohort("student", "forget", "1", "--yes")
+	p.await("the retrained model", func() error {
+		_, err := p.onClient(binary(t), "model", "show", "log@3")
+		return err
+	})
 	if isExported("1", "file:mask.key") {
 		t.Error("the export has the erased student")
 	}
