@@ -105,7 +105,7 @@ type DataSpec struct {
 // MaskSpec configures the pseudonymization of student IDs. The worker that imports the events resolves the key.
 type MaskSpec struct {
 	// Key is a secret reference to the key that masks student IDs: `env:NAME`, `file:PATH` or `vault:PATH#FIELD`. The value
-	// `public` selects a key that everyone knows. A job without this key gets a [default](security.md#the-mask-key).
+	// `public` selects a key that everyone knows. A job without this key gets a [default](operations.md#the-mask-key).
 	Key string `yaml:"key" json:"key,omitempty"`
 }
 

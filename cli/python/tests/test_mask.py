@@ -94,7 +94,7 @@ class MaskTest(unittest.TestCase):
             self.assertEqual(cohort.mask_ids(["ada"]), public)
 
     def test_advice_on_the_key_is_an_argument_of_train(self) -> None:
-        self.assertEqual(restate_for_train('set "mask.key: public"'), "set settings={'mask': {'key': 'public'}}")
+        self.assertEqual(restate_for_train('set "mask.key: public"', {}), "set settings={'mask': {'key': 'public'}}")
 
     def test_key_is_a_reference_or_bytes(self) -> None:
         with mock.patch.dict(os.environ, {"MASK_KEY": " secret"}):

@@ -15,7 +15,7 @@ import (
 
 var errNoMaskKey = errors.New("the job has no mask key, and anyone could match its pseudonyms to known student IDs: " +
 	`give all nodes a secret in MASK_KEY, and add 'mask: {key: "env:MASK_KEY"}' to the coordinators' configuration or to the job ` +
-	`file (for an import: --mask-key env:MASK_KEY). For simulated students, set "mask.key: public" (cohort docs security)`)
+	`file (for an import: --mask-key env:MASK_KEY). For simulated students, set "mask.key: public" (cohort docs operations)`)
 
 // chooseMask returns the mask section of a new job. The section stays empty if the job gets the public key without naming it, so
 // that the job has a warning.
