@@ -26,7 +26,7 @@ func TestProduction_MasksAGeneratedJobWithItsKey(t *testing.T) {
 		p.must(os.WriteFile(filepath.Join(p.dir, "job.yaml"), []byte(job), 0o600))
 		p.cohort("job", "run", "job.yaml")
 	}
-	job := p.cohort("job", "init", "--from", "log.csv") + "schedule: '@yearly'\n"
+	job := p.cohort("job", "init", "--from", "log.csv") + "\nschedule: '@yearly'\n"
 	run(job)
 
 	_, key, _ := strings.Cut(p.read("worker.env"), "MASK_KEY=")

@@ -64,7 +64,7 @@ func (l *lessonLake) expire(day int) {
 // submit starts a regular run. It writes the keys into the job file, because overriding them would make the run an experiment.
 func (l *lessonLake) submit(set ...string) wire.JobView {
 	l.t.Helper()
-	spec, err := jobfile.ParseSpec("job file", []byte(l.job), append([]string{"name=" + l.name}, set...)...)
+	spec, err := jobfile.ParseSpec("job file", []byte(l.job), append([]string{"name=" + l.name, "mask.key=public"}, set...)...)
 	if err != nil {
 		l.t.Fatal(err)
 	}
