@@ -231,7 +231,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config = coordinator.Config{
 		ID: w.ID, DataDir: w.DataDir, Keys: w.keys, Since: w.since, Version: w.Version, Logger: w.Logger, Origins: w.Origins, AdminToken: w.AdminToken, MaskKey: w.MaskKey, Rules: w.Alerts.Filled().Rules, Backups: w.Backups, Retention: w.Retention, Audit: w.Audit,
 		Timings:     consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
-		MemoryBytes: usableMemory(w.MemoryMB), ErasureDeadline: w.ErasureDeadline,
+		MemoryBytes: usableMemory(w.MemoryMB), ErasureDeadline: w.ErasureDeadline, MaskReference: w.MaskReference,
 		GuessedHost: w.choosesHost() && len(machineAddresses()) > 1, OpenToNetwork: w.isOpenToNetwork(), LoopbackNames: w.loopbackNames(),
 	}
 	config.PublicSettings = map[string]any{
@@ -239,7 +239,6 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
 		"trusted_proxies": w.TrustedProxies, "memory_mb": w.MemoryMB,
 	}
-	config.MaskReference = w.MaskReference
 	config.StaticTokens = w.StaticTokens
 	config.PlainAPI = w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.TrustedProxies, err = access.ParseProxies(w.TrustedProxies); err != nil {

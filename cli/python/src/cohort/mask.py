@@ -98,7 +98,7 @@ def _resolve_key(key: str | bytes) -> bytes:
     elif kind == "vault":
         raise ValueError('key refers to Vault: read the secret and pass it as bytes, or use "cohort student mask"')
     else:
-        raise ValueError('key is not a reference: pass "env:NAME", "file:PATH", "public", or the secret itself as bytes')
+        raise ValueError('key is not a reference: pass "env:NAME", "file:PATH", "public", or the secret as bytes')
     if not secret:
         raise ValueError(f"key {key} is empty or not set")
     return secret
