@@ -13,13 +13,16 @@ func (p *Session) PrintDeleted(what string, r wire.SubmitReply) error {
 	return nil
 }
 
-// ModelChanged prints the outcome of a command as JSON, or else prints the formatted message.
+// ModelChanged prints the outcome of a command as JSON, or else prints the formatted message and the note.
 func (p *Session) ModelChanged(out wire.Outcome, format string, args ...any) error {
 	if p.Format == "json" {
 		return p.PrintJSON(out)
 	}
 	if !p.Quiet {
 		p.Printf(format+"\n", args...)
+	}
+	if out.Note != "" {
+		p.Inform("%s", out.Note)
 	}
 	return nil
 }

@@ -175,7 +175,9 @@ func TestListCommands_PrintTableIDsOrJSON(t *testing.T) {
 		"GET /v1/datasets/d1":             {wire.Dataset{ID: "d1", Events: 1234567}},
 	})
 	for _, c := range []struct{ line, want string }{
-		{"job list", "ID  NAME  STATUS   EPOCH  VALID AUC  SUBMITTED  NICKNAME  REASON\nj2  two   running  3/9    0.7500     -          -         waiting for workers\nj1  one   done     -      -          -          -         -\n"},
+		{"job list", "ID  NAME  STATUS   EPOCH  VALID AUC  SUBMITTED  OWNER  NICKNAME  REASON\n" +
+			"j2  two   running  3/9    0.7500     -          -      -         waiting for workers\n" +
+			"j1  one   done     -      -          -          -      -         -\n"},
 		{"job list -q", "j2\nj1\n"},
 		{"node list", "ID  STATUS  ALIVE  CORES  MEMORY   CPU   RAM   KERNELS  ADDRESS  TASKS\nw1  ready   true   0/4    2.0 GiB  21 %  19 %  -        -        0\n"},
 		{"node coordinators", "ID  ROLE   ALIVE  VERSION  CPU   RAM   ADDRESS\nc1  leads  true   1.2      21 %  19 %  10.0.0.1:7070\nc2  votes  false  -        -     -     10.0.0.2:7070\nc3  joins  true   -        -     -     -\n"},
@@ -452,7 +454,7 @@ func TestJobStopAndNodeDrain_SendTheirRequests(t *testing.T) {
 		"POST /v1/jobs/j/stop": {wire.SubmitReply{ID: "j"}}, "POST /v1/nodes/w/drain": {wire.SubmitReply{}}, "POST /v1/nodes/w/undrain": {wire.SubmitReply{}},
 	})
 	cohort(t, "", []string{"USER=ann"}, "job", "stop", "j", "--addr", url, "--check-index", "9").expect(t, 0, "")
-	if got, want := f.body("POST /v1/jobs/j/stop"), `{"reason":"stopped by ann","check_index":9}`; got != want {
+	if got, want := f.body("POST /v1/jobs/j/stop"), `{"reason":"","check_index":9}`; got != want {
 		t.Errorf("sent %s, want %s", got, want)
 	}
 	for _, verb := range []string{"drain", "undrain"} {

@@ -59,6 +59,8 @@ type Firing struct {
 	Reason  string      `json:"reason,omitempty"`
 	Job     string      `json:"job,omitempty"`
 	Settled int64       `json:"settled_ms"` // when it reached its current state
+	// Owner is the user who triggered the run. It requires feature level 30.
+	Owner string `json:"owner,omitempty"`
 }
 
 // The values of Firing.By.
@@ -79,6 +81,7 @@ type Backfill struct {
 	SpecHash string `json:"spec_hash"`
 	Cron     string `json:"cron"`
 	Zone     string `json:"zone"`
+	Owner    string `json:"owner,omitempty"` // the user who started it; absent below feature level 30
 
 	From          int64 `json:"from_ms"` // start of the range (inclusive); the end is exclusive
 	To            int64 `json:"to_ms"`

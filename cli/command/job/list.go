@@ -48,10 +48,10 @@ func (p *program) jobListCommand() *cli.Command {
 		}
 		now := time.Now()
 		return session.PrintList(p.Session, jobs, func(j wire.JobView) string { return j.ID },
-			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
+			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | OWNER | NICKNAME | REASON", func(j wire.JobView) []string {
 				return []string{
-					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), humanize.TimeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
-					describeRun(j.Reason, j.ResultNote),
+					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), humanize.TimeAgo(j.Submitted, now),
+					humanize.ValueOrDash(humanize.OneLine(j.Owner)), starredNickname(j.Nickname, j.Marks), describeRun(j.Reason, j.ResultNote),
 				}
 			})
 	})

@@ -69,6 +69,9 @@ func (p *program) printJob(ctx context.Context, api *client.Client, j wire.JobVi
 		p.Printf("%s, ", starredNickname(j.Nickname, j.Marks))
 	}
 	p.Printf("submitted %s", humanize.TimeAgo(j.Submitted, time.Now()))
+	if j.Owner != "" {
+		p.Printf(" by %s", humanize.OneLine(j.Owner))
+	}
 	if j.Ended > 0 {
 		p.Printf(", took %s", humanize.FormatDuration(time.Duration(j.Ended-j.Submitted)*time.Millisecond))
 	}

@@ -19,12 +19,8 @@ func (p *program) jobStopCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		reason := c.String("reason")
-		if reason == "" {
-			reason = "stopped by " + p.Actor()
-		}
 		id := c.Args().First()
-		r, err := api.Stop(c.Context, id, wire.StopRequest{Reason: reason, CheckIndex: uint64(c.Uint("check-index"))})
+		r, err := api.Stop(c.Context, id, wire.StopRequest{Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index"))})
 		if err != nil {
 			return err
 		}

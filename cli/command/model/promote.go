@@ -80,8 +80,8 @@ func (p *program) modelRollbackCommand() *cli.Command {
 	)
 	c := p.Command("rollback", "MODEL", "roll production back to an earlier production version", flags, p.rollBackModel)
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. Gates are not
-checked again. Without --traffic, only the registry changes, and students stay on the version
-that is serving.`
+checked again. Without --traffic, students stay on the version that is serving. If a version is
+rolled back during its own rollout, that rollout is cancelled.`
 	return c
 }
 

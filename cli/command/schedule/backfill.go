@@ -65,11 +65,7 @@ func (p *program) stopBackfill(c *cli.Context, api *client.Client, name, id stri
 			return exitcode.Usagef("--stop cannot be combined with --%s", flag)
 		}
 	}
-	reason := c.String("reason")
-	if reason == "" {
-		reason = "stopped by " + p.Actor()
-	}
-	r, err := api.StopBackfill(c.Context, name, id, wire.StopRequest{Reason: reason})
+	r, err := api.StopBackfill(c.Context, name, id, wire.StopRequest{Reason: c.String("reason")})
 	if err != nil {
 		return err
 	}

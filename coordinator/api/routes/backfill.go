@@ -104,5 +104,5 @@ func (a *api) stopBackfill(r *http.Request, q wire.StopRequest) (wire.SubmitRepl
 	if b, ok := a.State.Read().Backfill(nil, id); !ok || b.Schedule != r.PathValue("name") {
 		return wire.SubmitReply{}, notFound("backfill", id)
 	}
-	return a.proposeForID(r, wire.CmdStopBackfill, wire.StopBackfill{ID: id, Reason: q.Reason, CheckIndex: q.CheckIndex})
+	return a.proposeForID(r, wire.CmdStopBackfill, wire.StopBackfill{ID: id, Reason: stopReason(r, q.Reason), CheckIndex: q.CheckIndex})
 }

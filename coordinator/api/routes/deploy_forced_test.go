@@ -41,10 +41,10 @@ func TestModelHistory_NamesAdminWhoForcedDeployment(t *testing.T) {
 		t.Fatal(err)
 	}
 	history, err := b.api.ModelHistory(t.Context(), "rasch", time.Time{})
-	if err != nil || len(history.Changes) != 4 {
-		t.Fatalf("got %+v, %v, want 4 changes", history, err)
+	if err != nil || len(history.Changes) != 5 {
+		t.Fatalf("got %+v, %v, want 5 changes", history, err)
 	}
-	if got, admin := history.Changes[1], history.Changes[3].Actor; got.Actor != admin || got.Reason != reason {
+	if got, admin := history.Changes[2], history.Changes[4].Actor; got.Actor != admin || got.Reason != reason {
 		t.Errorf("got actor %q and reason %q, want %q and %q", got.Actor, got.Reason, admin, reason)
 	}
 }

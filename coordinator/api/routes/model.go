@@ -165,7 +165,10 @@ func (a *api) promoteVersion(rollback bool) route.Handler {
 		if q.Admin, err = a.isAdmin(r); err != nil {
 			return wire.Outcome{}, err
 		}
-		return a.propose(r, wire.CmdPromote, q)
+		before := a.State.Read()
+		out, err := a.propose(r, wire.CmdPromote, q)
+		out.Note = a.State.Read().DescribeCancelledRollout(before, q.Model, out.Index)
+		return out, err
 	})
 }
 

@@ -29,3 +29,11 @@ func (a *api) proposeForID(r *http.Request, n wire.Number, command any) (wire.Su
 	out, err := a.propose(r, n, command)
 	return wire.SubmitReply{ID: out.ID, Index: out.Index}, err
 }
+
+// stopReason returns the reason that a request gives for a stop. The default names the caller.
+func stopReason(r *http.Request, given string) string {
+	if name := access.Of(r.Context()).Name; given == "" && name != "" {
+		return "stopped by " + name
+	}
+	return given
+}

@@ -32,6 +32,7 @@ func (t *tx) putBackfill(c wire.PutBackfill) (string, *wire.Error) {
 	}
 	// s.Made counts the backfills that the schedule has had.
 	b.ID = fmt.Sprintf("%s-b%d", s.Name, s.Made+1)
+	b.Owner = t.ownerToStore(t.actor)
 	b.Active = nil
 	b.Started = 0
 	b.Done = 0
@@ -136,7 +137,7 @@ func (t *tx) advanceBackfill(b *wire.Backfill, c wire.StepBackfill) {
 	b.Next = c.Next
 	problem := c.Error
 	if problem == "" {
-		problem = t.submitRun(wire.SubmitJob{Job: c.Job, Stages: c.Stages})
+		problem = t.submitRun(b.Owner, wire.SubmitJob{Job: c.Job, Stages: c.Stages})
 	}
 	if problem != "" {
 		b.Failed++

@@ -13,6 +13,7 @@ const kindServe = "serve"
 
 // startDeployment deploys a version. A request from a job gives way to a user's later decision.
 func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
+	defer t.actAs(t.requester(c.Model, c.FromJob))()
 	switch {
 	case !t.tracksDecisions():
 		return t.startVersion(c)
@@ -49,11 +50,12 @@ func (t *tx) startVersion(c wire.StartDeployment) (string, *wire.Error) {
 	}
 	if d.Jobs[c.Version] == "" {
 		c.Job.Kind = kindServe
-		if _, err := t.newJob(c.Job, c.Stages); err != nil {
+		if _, err := t.newJob(t.actor, c.Job, c.Stages); err != nil {
 			return "", err
 		}
 	}
 	t.setDeployment(*d, func(d *wire.Deployment) { t.beginRollout(d, c) })
+	t.recordOverride(c)
 	if d.Jobs[c.Version] != "" {
 		t.scaleStandby(c.Model, c.Version)
 	}
@@ -62,7 +64,7 @@ func (t *tx) startVersion(c wire.StartDeployment) (string, *wire.Error) {
 }
 
 // beginRollout makes c.Version the incoming version of d, and resets the fields that describe the previous rollout. It
-// records the reason and the actor of a forced rollout or a rollback, because the traffic moves in a later command.
+// records the reason and the actor, because the traffic moves in a later command.
 func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 	if d.Jobs[c.Version] == "" {
 		d.Jobs[c.Version] = c.Job.ID
@@ -76,14 +78,17 @@ func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 	d.Run = t.requestingRun(c)
 	d.Reason = fmt.Sprintf("waits for replicas of version %d", c.Version)
 
-	d.Forced = ""
-	d.ForcedBy = ""
+	clearRequest(d)
 	d.Undone = false
 	d.Returning = ""
 	if d.Previous == c.Version {
 		d.Previous = 0 // the incoming version cannot also be the rollback target
 	}
 
+	if t.level() >= featurelevel.Owners {
+		d.StartedBy = t.actor
+		d.StartReason = c.Reason
+	}
 	if c.Force {
 		d.Forced = c.Reason
 	}
@@ -97,6 +102,28 @@ func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 	if t.makesDefault(c) {
 		d.DefaultIndex = t.index
 	}
+}
+
+// clearRequest removes who asked for a deployment's rollout, and why.
+func clearRequest(d *wire.Deployment) {
+	d.StartedBy = ""
+	d.StartReason = ""
+	d.Forced = ""
+	d.ForcedBy = ""
+}
+
+// recordOverride adds a forced rollout to the model's history. Its version may serve students without ever being promoted.
+func (t *tx) recordOverride(c wire.StartDeployment) {
+	if !c.Force || t.level() < featurelevel.Owners {
+		return
+	}
+	_, overridden, _ := t.checkPromotion(promotionAfter(c)) // checkStart has accepted it
+	t.appendChange(wire.ModelChange{Model: c.Model, Version: c.Version, What: wire.ChangeForced, Reason: c.Reason, Passed: overridden})
+}
+
+// promotionAfter returns the promotion with which a rollout ends.
+func promotionAfter(c wire.StartDeployment) wire.Promote {
+	return wire.Promote{Model: c.Model, Version: c.Version, Stage: wire.Production, Force: c.Force, Admin: c.Admin, Reason: c.Reason}
 }
 
 // checkStart validates a StartDeployment command. It returns the model's deployment, or a new deployment that is not
@@ -148,9 +175,7 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if !c.Auto && !c.Force {
 		return d, false, nil
 	}
-	_, _, err = t.checkPromotion(wire.Promote{
-		Model: c.Model, Version: c.Version, Stage: wire.Production, Force: c.Force, Admin: c.Admin, Reason: c.Reason,
-	})
+	_, _, err = t.checkPromotion(promotionAfter(c))
 	return d, false, err
 }
 

@@ -58,8 +58,7 @@ func (t *tx) stopAllVersions(d *wire.Deployment, reason string) {
 		d.Jobs = map[int]string{}
 		d.Next = 0
 		d.Previous = 0
-		d.Forced = ""
-		d.ForcedBy = ""
+		clearRequest(d)
 		if !d.KeepsDefault {
 			d.TrafficIndex = 0
 			d.DefaultIndex = 0

@@ -16,15 +16,21 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
-	if m.abandoned {
-		t.recordRollback(c.Model, m.from.Next, rollbackReason(c))
-		t.dropVersion(m.from, m.from.Next, wire.RolledBack, rollbackReason(c))
-		return c.Model, nil
-	}
 	if m.promotion != nil {
 		if err := t.promoteWithTraffic(m, c); err != nil {
 			return "", err
 		}
+	}
+	t.applyTraffic(m, c)
+	return c.Model, nil
+}
+
+// applyTraffic makes the changes of a traffic move, except for its promotion.
+func (t *tx) applyTraffic(m trafficMove, c wire.MoveTraffic) {
+	if m.abandoned {
+		t.recordRollback(c.Model, m.from.Next, rollbackReason(c))
+		t.dropVersion(m.from, m.from.Next, wire.RolledBack, rollbackReason(c))
+		return
 	}
 	// During a rollout, the command may change the deployment's status even if the routes stay the same.
 	if m.from.Next != 0 || !slices.Equal(m.routes, m.from.Routes) {
@@ -43,20 +49,15 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 	default:
 		t.scaleStandby(c.Model, version)
 	}
-	return c.Model, nil
 }
 
-// promoteWithTraffic executes the promotion that a traffic move implies. If the leader completes a rollout that an
-// admin forced, the model's history names the admin.
+// promoteWithTraffic executes the promotion that a traffic move implies.
 func (t *tx) promoteWithTraffic(m trafficMove, c wire.MoveTraffic) *wire.Error {
-	admin := m.from.ForcedBy
-	completesForcedRollout := admin != "" && c.Auto && m.promotion.Version == m.from.Next
-	if completesForcedRollout {
-		sender := t.actor
-		t.actor = admin
-		defer func() { t.actor = sender }()
-	}
-	return t.moveModel(*m.promotion)
+	p := *m.promotion
+	name, reason := t.attributeMove(m, c)
+	p.Reason = reason
+	defer t.actAs(name)()
+	return t.moveModel(p)
 }
 
 // trafficMove describes the changes that a MoveTraffic command would make.
@@ -252,8 +253,7 @@ func finishRollout(d *wire.Deployment, oldBase int, c wire.MoveTraffic) {
 		d.Previous = 0 // a second rollback must not undo the first
 	}
 	d.Next = 0
-	d.Forced = ""
-	d.ForcedBy = ""
+	clearRequest(d)
 }
 
 func rollbackReason(c wire.MoveTraffic) string {
@@ -276,8 +276,7 @@ func (t *tx) dropVersion(d *wire.Deployment, version int, status wire.Deployment
 			return
 		}
 		d.Next = 0
-		d.Forced = ""
-		d.ForcedBy = ""
+		clearRequest(d)
 		d.Status = status
 		d.Reason = fmt.Sprintf("version %d: %s", version, reason)
 		d.Returning = ""

@@ -20,7 +20,7 @@ func (t *tx) retrainModel(c wire.RetrainModel) (string, *wire.Error) {
 	if open := retrainingJob(t, c.Model); open != "" {
 		return "", refuseWith(wire.CodeConflict, "job %s is already retraining model %s", open, c.Model)
 	}
-	id, err := t.newJob(c.Job, c.Stages)
+	id, err := t.newJob(clusterOwner, c.Job, c.Stages)
 	if err != nil {
 		return "", err
 	}

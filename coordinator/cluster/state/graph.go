@@ -129,6 +129,10 @@ func (t *tx) makeReady(job, name string) {
 		t.completeReused(s)
 		return
 	}
+	if model := t.unreleasedModelOf(&s); model != "" {
+		t.stopSkipped(&s, "model "+model+" has no production version yet")
+		return
+	}
 	t.continueRenamed(&s)
 	keyed := t.resolveInputs(&s)
 	t.chooseAnswers(&s)

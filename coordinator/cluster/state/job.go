@@ -11,8 +11,11 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// submitJob stores a new job with its stages and tasks, and applies the deploy settings that were submitted with it.
-func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) {
+// submitJob stores a user's job with its stages and tasks, and applies the deploy settings that were submitted with it.
+func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) { return t.submitJobAs(t.actor, c) }
+
+// submitJobAs is like submitJob, but the job belongs to owner.
+func (t *tx) submitJobAs(owner string, c wire.SubmitJob) (string, *wire.Error) {
 	if c.Deploy != nil && t.tracksDecisions() {
 		c.Job.DeployIndex = t.index
 	}
@@ -24,7 +27,7 @@ func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) {
 	if err := t.applyDeploySettings(c.Deploy); err != nil {
 		return "", err
 	}
-	id, err := t.newJob(c.Job, c.Stages)
+	id, err := t.newJob(owner, c.Job, c.Stages)
 	if err != nil || c.Input == "" {
 		return id, err
 	}
@@ -33,7 +36,7 @@ func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) {
 
 // newJob stores a job with its stages and tasks. If it rejects a stage, the job and the earlier stages are already in
 // the transaction, so the caller must discard the transaction or end the job.
-func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
+func (t *tx) newJob(owner string, j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 	if j.ID == "" || len(stages) == 0 {
 		return "", refuseWith(wire.CodeInvalid, "a job needs an id and a stage")
 	}
@@ -42,6 +45,7 @@ func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 	}
 	j.Status = wire.Pending
 	j.Reason = ""
+	j.Owner = t.ownerToStore(owner)
 	j.Submitted = t.now
 	if j.At == 0 {
 		j.At = t.now

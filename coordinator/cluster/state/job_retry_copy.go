@@ -32,6 +32,7 @@ func (t *tx) copyJob(j wire.Job, id string, rerun []*wire.Stage) *wire.Error {
 	t.setJob(j, func(j *wire.Job) {
 		j.RunIndex = t.view().RunIndexAfter(j.ID)
 		j.ID = id
+		j.Owner = t.ownerToStore(t.actor)
 		j.Marks = wire.JobMarks{}
 		j.Warning = ""
 		j.Submitted = t.now

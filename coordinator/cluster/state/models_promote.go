@@ -14,7 +14,11 @@ func (t *tx) promote(p wire.Promote) (string, *wire.Error) {
 	if err := t.checkRelease(p.Model, p.FromJob); err != nil {
 		return "", err
 	}
-	return p.Model, t.moveModel(p)
+	defer t.actAs(t.requester(p.Model, p.FromJob))()
+	if err := t.moveModel(p); err != nil {
+		return p.Model, err
+	}
+	return p.Model, t.cancelRolledBackRollout(p.Model)
 }
 
 // moveModel moves a version to the stage p.Stage, or rolls production back if p.Rollback is set. It is shared by

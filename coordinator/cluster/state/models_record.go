@@ -164,6 +164,7 @@ func (t *tx) addTrainedVersion(v wire.ModelVersion) int {
 	if old := t.model(v.Model); old != nil {
 		m = *old
 	}
+	defer t.actAs(t.requester(v.Model, v.Job))()
 	v.Version = m.Versions + 1
 	v.Stage = wire.Development
 	v.Created = t.now

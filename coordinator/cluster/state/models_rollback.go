@@ -55,24 +55,33 @@ func (t *tx) dropRollbacks(model string, drop func(wire.Rollback) bool) {
 }
 
 // trackProduction updates the rollback records when the change c puts a version into production. past lists the
-// versions that were in production before the change, oldest first. Forcing an earlier version back into production
-// also counts as a rollback.
+// versions that were in production before the change, oldest first.
 func (t *tx) trackProduction(c wire.ModelChange, past []int) {
+	t.readmitVersion(c.Model, c.Version, isRollback(c, past))
+	for _, version := range rolledBackBy(c, past) {
+		t.recordRollback(c.Model, version, c.Reason)
+	}
+}
+
+// isRollback reports whether a change of production is a rollback. Forcing an earlier version back into production counts too.
+func isRollback(c wire.ModelChange, past []int) bool {
 	wasForced := c.Passed != "" // Passed names the failed gates that an admin overrode
 	isEarlierVersion := c.Version < c.Before && slices.Contains(past, c.Version)
-	isRollback := c.What == wire.ChangeRolledBack || (wasForced && isEarlierVersion)
-	t.readmitVersion(c.Model, c.Version, isRollback)
-	if !isRollback {
-		return
-	}
+	return c.What == wire.ChangeRolledBack || (wasForced && isEarlierVersion)
+}
 
-	// Every version that went into production after the target is rolled back.
+// rolledBackBy returns the versions that a change rolls back, newest first: all that went into production after its target.
+func rolledBackBy(c wire.ModelChange, past []int) (versions []int) {
+	if !isRollback(c, past) {
+		return nil
+	}
 	for _, version := range slices.Backward(past) {
 		if version == c.Version {
 			break
 		}
-		t.recordRollback(c.Model, version, c.Reason)
+		versions = append(versions, version)
 	}
+	return versions
 }
 
 // trackTraffic updates the rollback records when traffic moves. A version that gains traffic is readmitted, unless it

@@ -202,7 +202,7 @@ func (t *tx) stopOverlappingRun(active *wire.Job, nextJob string) {
 // was skipped.
 func (t *tx) beginRun(s *wire.Schedule, run wire.Firing, problem string, c wire.SubmitJob) string {
 	if problem == "" {
-		problem = t.submitRun(c)
+		problem = t.submitRun(ownerOfRun(s, run), c)
 	}
 	run.State = wire.FiringStarted
 	run.Reason = ""
@@ -223,11 +223,11 @@ func (t *tx) beginRun(s *wire.Schedule, run wire.Firing, problem string, c wire.
 
 // submitRun submits the job of a scheduled run or a backfill run. It returns the reason if no job was stored, and
 // otherwise "". If one of the job's stages is rejected, the job is stored as failed, so the result is still "".
-func (t *tx) submitRun(c wire.SubmitJob) (problem string) {
+func (t *tx) submitRun(owner string, c wire.SubmitJob) (problem string) {
 	if t.job(c.Job.ID) != nil {
 		return "job " + c.Job.ID + " exists already"
 	}
-	_, err := t.submitJob(c)
+	_, err := t.submitJobAs(owner, c)
 	if err == nil {
 		return ""
 	}
@@ -250,7 +250,7 @@ func (t *tx) triggerSchedule(c wire.TriggerSchedule) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "schedule %s: job %s exists already", s.Name, c.Job.ID)
 	}
 
-	run := wire.Firing{At: c.At, By: wire.ByTrigger, State: wire.FiringWaiting}
+	run := wire.Firing{At: c.At, By: wire.ByTrigger, State: wire.FiringWaiting, Owner: t.ownerToStore(t.actor)}
 	active := t.runningJob(s)
 	queuedRunWillStart := !s.Paused && len(s.Waiting) > 0
 	if active != nil || queuedRunWillStart {

@@ -2,10 +2,30 @@ package state
 
 import (
 	"encoding/json"
+	"slices"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
+
+// unreleasedModelOf returns the model whose production version a score stage needs, if the job has just declined to promote the
+// first such version. Otherwise it returns "". The job file is not at fault then, and the job reports why it has promoted nothing.
+func (t *tx) unreleasedModelOf(s *wire.Stage) string {
+	var settings wire.ScoreSettings
+	if s.Kind != stagekind.Score || t.level() < featurelevel.SkippedScores || json.Unmarshal(s.Settings, &settings) != nil {
+		return ""
+	}
+	v := t.view()
+	result := v.mergedResult(nil, s.Job)
+	promoted := decodeField[*bool](result, "promoted")
+	hasDeclined := promoted != nil && !*promoted && decodeField[string](result, "model") == settings.Model
+	needsProduction := slices.Equal(settings.Versions, []string{string(wire.Production)})
+	if hasDeclined && needsProduction && v.productionOf(settings.Model) == 0 {
+		return settings.Model
+	}
+	return ""
+}
 
 // prepareScoring finishes setting up a score or export stage whose inputs were just resolved. It ignores other stages.
 func (t *tx) prepareScoring(s *wire.Stage) {

@@ -12,7 +12,11 @@ import (
 func (t *tx) skipStage(s *wire.Stage, why string) {
 	result := must(json.Marshal(map[string]string{"skipped": why}))
 	t.setStage(*s, func(s *wire.Stage) { s.Result = result })
+	t.stopSkipped(s, why)
+}
 
+// stopSkipped stops a stage and all stages that depend on it, without failing the job.
+func (t *tx) stopSkipped(s *wire.Stage, why string) {
 	skipped := map[string]bool{}
 	for _, stage := range t.stages(s.Job) { // in order, so that a stage comes after its dependencies
 		dependsOnSkipped := slices.ContainsFunc(stage.After, func(name string) bool { return skipped[name] })

@@ -22,6 +22,7 @@ type log struct {
 	s     *state.Store
 	index uint64
 	now   int64
+	actor string // the sender of the next commands; "test" if empty
 
 	entries []wire.Envelope // commands applied so far; the first has index 11
 }
@@ -35,6 +36,9 @@ func (l *log) as(request string, n wire.Number, body any) wire.Outcome {
 	env, err := state.Envelope(n, body, "test", request)
 	if err != nil {
 		l.t.Fatal(err)
+	}
+	if l.actor != "" {
+		env.Actor = l.actor
 	}
 	l.index++
 	l.now += 10

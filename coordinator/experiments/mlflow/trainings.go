@@ -43,6 +43,7 @@ func runOfJob(j *wire.Job) *tracking.Run {
 		ID: j.ID, Experiment: tracking.DefaultExperiment, Name: j.NicknameOrDefault(), Location: artifactScheme + runArtifacts(j.ID), Start: j.Submitted,
 		Status: map[wire.Status]string{wire.Pending: "SCHEDULED", wire.Running: "RUNNING", wire.Done: "FINISHED", wire.Failed: "FAILED", wire.Stopped: "KILLED"}[j.Status],
 	}
+	r.User = j.Owner
 	if j.Ended > 0 {
 		r.End = new(j.Ended)
 	}
@@ -146,7 +147,7 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	tags := map[string]string{
 		tracking.NameTag: compared.Nickname, "mlflow.note.content": j.Marks.Note, "cohort.name": j.Name, "cohort.kind": j.Kind,
 		"cohort.schedule": j.Schedule, "cohort.weights_sha256": result.Weights,
-		"cohort.result_note": compared.ResultNote,
+		"cohort.result_note": compared.ResultNote, "mlflow.user": j.Owner,
 	}
 	if j.Marks.Starred {
 		tags["cohort.starred"] = "true"

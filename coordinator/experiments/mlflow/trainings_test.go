@@ -84,6 +84,19 @@ func TestSearchRuns_FindsNoMetricsOfASkippedTraining(t *testing.T) {
 	}
 }
 
+func TestSearchRuns_FindsAJobByItsOwner(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	c.start("a", "train", 1)
+	j, _ := c.core.State.Read().Job(nil, "a")
+	for _, field := range []string{"attributes.user_id", "tags.mlflow.user"} {
+		filter := fmt.Sprintf("%s = '%s'", field, j.Owner)
+		if got := c.search(fmt.Sprintf(`"filter": %q`, filter)); j.Owner == "" || len(got) != 1 {
+			t.Errorf("%q finds %q, want 1 run", filter, got)
+		}
+	}
+}
+
 func TestSearch_IsNotServedByDeposedLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

@@ -169,6 +169,7 @@ class Job(TypedDict, total=False):
     id: str
     name: str
     kind: str
+    owner: str  # absent for a job from before release 1.30
     status: str  # pending, running, done, failed or stopped
     reason: str
     warning: str

@@ -55,3 +55,16 @@ test('production and traffic go back in one write, where the replicas are still 
   expect(rollbackOf(model, [{ ...live, previous: 0 }])).toEqual(stays)
   expect(rollbackOf(model, [{ ...live, next: 3 }])).toEqual(stays)
 })
+
+test('a rollback of the version that is being rolled out says that it cancels the rollout', () => {
+  const model = { name: 'm', versions: 3, production: 3, staging: 0, previous: 2 } as Model
+  const routes = [
+    { version: 1, percent: 90 },
+    { version: 3, percent: 10 },
+  ]
+  const cancelled = 'The rollout of version 3 will be cancelled'
+  expect(rollbackOf(model, [canary(routes)]).traffic).toBe(
+    `${cancelled}, and version 1 will serve all students.`,
+  )
+  expect(rollbackOf(model, [canary([])]).traffic).toBe(`${cancelled}, and no version will be serving.`)
+})

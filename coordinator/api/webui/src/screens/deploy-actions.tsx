@@ -42,12 +42,18 @@ export function rollbackOf(m: Model, deployments: Deployment[]) {
       traffic: `Version ${m.previous} will serve all students again.`,
     }
   }
-  const stays = d?.routes?.some((r) => r.version !== m.previous && r.percent > 0)
-  return {
-    path: path('models', m.name, 'rollback'),
-    body: {},
-    traffic: stays ? 'Traffic does not change. You can move it on the Serving page.' : '',
+  return { path: path('models', m.name, 'rollback'), body: {}, traffic: d ? describeTraffic(m, d) : '' }
+}
+
+// describeTraffic says how a rollback in the registry affects a deployment.
+function describeTraffic(m: Model, d: Deployment): string {
+  if (d.next === m.production) {
+    const base = d.routes?.find((r) => r.version !== d.next)
+    const serving = base ? `version ${base.version} will serve all students` : 'no version will be serving'
+    return `The rollout of version ${d.next} will be cancelled, and ${serving}.`
   }
+  const stays = d.routes?.some((r) => r.version !== m.previous && r.percent > 0)
+  return stays ? 'Traffic does not change. You can move it on the Serving page.' : ''
 }
 
 // DeployActions shows the actions that are available in a deployment's current state.

@@ -68,6 +68,7 @@ function Head({ job: j }: { job: Job }) {
   const now = useNow(1_000)
   const operator = useMay('operator')
   const r = j.result
+  const user = j.owner === `schedule ${j.schedule}` ? undefined : j.owner
   return (
     <>
       <div class="title">
@@ -83,10 +84,10 @@ function Head({ job: j }: { job: Job }) {
       </div>
       <p class="dim">
         Submitted <time title={moment(j.submitted_ms)}>{fromNow(j.submitted_ms, now)}</time>
+        {user && ` by ${user}`}
         {j.schedule && (
           <>
-            {' '}
-            by the schedule <a href={link(['schedules', j.schedule])}>{j.schedule}</a>
+            {user ? ' for' : ' by'} the schedule <a href={link(['schedules', j.schedule])}>{j.schedule}</a>
           </>
         )}
         ; ran for {duration(j.worked_ms)}, waited {duration(j.waited_ms)}

@@ -40,6 +40,8 @@ export function sentence(c: ModelChange): string {
       return `${who} promoted ${version} to ${c.to}${c.before ? `, replacing version ${c.before}` : ''}`
     case 'rolled back':
       return `${who} rolled back to ${version}${c.before ? ` from version ${c.before}` : ''}`
+    case 'forced':
+      return `${who} forced a rollout of ${version}`
     case 'alias':
       return c.version ? `${who} gave ${version} the alias ${c.alias}` : `${who} removed the alias ${c.alias}`
     case 'note':

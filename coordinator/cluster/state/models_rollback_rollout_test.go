@@ -1,0 +1,84 @@
+package state_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// promotedBeyondTraffic returns a log in which version 1 serves, and versions 2 and 3 were promoted without a deployment.
+func promotedBeyondTraffic(t *testing.T, level int) *log {
+	t.Helper()
+	l := servedInTurn(t, level, 1)
+	l.must(wire.CmdPromote, to(l.version("j2", "w2", asIs), wire.Production))
+	l.must(wire.CmdPromote, to(l.version("j3", "w3", asIs), wire.Production))
+	return l
+}
+
+func TestModelRollback_CancelsOnlyTheRolloutOfARolledBackVersion(t *testing.T) {
+	const level = wire.FeatureLevel
+	forced := wire.Promote{Model: rasch, Version: 1, Stage: wire.Production, Force: true, Admin: true, Reason: "bad"}
+	for name, c := range map[string]struct {
+		level, incoming, share int
+		command                wire.Promote
+		wantProduction         int
+		wantCancelled          bool
+	}{
+		"canary":                 {level, 3, 10, back(0), 2, true},
+		"no traffic yet":         {level, 3, 0, back(0), 2, true},
+		"version in between":     {level, 2, 10, back(1), 1, true},
+		"forced earlier version": {level, 3, 10, forced, 1, true},
+		"target of the rollback": {level, 2, 10, back(0), 2, false},
+		"staging test":           {level, 4, 0, back(0), 2, false},
+		"before the upgrade":     {featurelevel.LastingRollbacks - 1, 3, 10, back(0), 2, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := promotedBeyondTraffic(t, c.level)
+			l.version("j4", "w4", asIs)
+			l.start(c.incoming)
+			l.serve(c.incoming)
+			if c.share > 0 {
+				l.route(split(1, 100-c.share, c.incoming))
+			}
+			before := l.s.Read()
+			wantRoutes := l.deployment().Routes
+			wantNext := c.incoming
+			if c.wantCancelled {
+				wantRoutes = all(1)
+				wantNext = 0
+			}
+
+			out := l.must(wire.CmdPromote, c.command)
+			if got := l.production(); got != c.wantProduction {
+				t.Errorf("production = %d, want %d", got, c.wantProduction)
+			}
+			if got := l.deployment().Next; got != wantNext {
+				t.Errorf("incoming version = %d, want %d", got, wantNext)
+			}
+			if diff := cmp.Diff(wantRoutes, l.deployment().Routes); diff != "" {
+				t.Errorf("routes (-want +got):\n%s", diff)
+			}
+			note := l.s.Read().DescribeCancelledRollout(before, rasch, out.Index)
+			if got := strings.Contains(note, "was cancelled"); got != c.wantCancelled {
+				t.Errorf("note = %q, want a cancellation: %t", note, c.wantCancelled)
+			}
+		})
+	}
+}
+
+func TestModelRollback_SendsNoTrafficToAVersionWithoutReplicas(t *testing.T) {
+	l := promotedBeyondTraffic(t, wire.FeatureLevel)
+	l.start(3)
+	l.serve(3)
+	l.route(split(1, 90, 3))
+	replica := l.task("serve1/serve/0")
+	l.must(wire.CmdTaskReady, wire.TaskReady{Task: replica.ID, Token: replica.Token})
+	l.declined(wire.CmdPromote, back(0), wire.CodeConflict, "has no ready replica")
+	if got := l.production(); got != 3 {
+		t.Errorf("production = %d, want 3", got)
+	}
+}
