@@ -29,7 +29,7 @@ func versionOf(s kernels.Shape) string {
 // weightsVersionOf is like versionOf for a weights file. It is 3 or more if older releases would ignore metadata that changes
 // the predictions.
 func weightsVersionOf(m Model) string {
-	if m.hasRowAnswers() || (m.CarriesStates && m.Shape.Architecture == "") {
+	if m.hasRowAnswers() || (m.CarriesStates && !m.ReadsItems()) {
 		return "5"
 	}
 	if m.CarriesStates || m.DefaultForgetting != nil {

@@ -56,7 +56,7 @@ func (m Model) hasValidRowAnswers() bool {
 	if !m.hasRowAnswers() {
 		return true
 	}
-	fits := m.Shape.Architecture == "" && len(m.InputAnswers) == 2*m.Shape.Skills && len(m.OutputAnswers) == m.Shape.Skills
+	fits := !m.ReadsItems() && len(m.InputAnswers) == 2*m.Shape.Skills && len(m.OutputAnswers) == m.Shape.Skills
 	return fits && slices.Min(m.InputAnswers) >= 0 && slices.Min(m.OutputAnswers) >= 0
 }
 

@@ -66,7 +66,7 @@ const carriedAnswers = 1000
 // Serve a model in this way if its metadata sets checkpoint.Model.CarriesStates.
 func (m *Model) CarryingState() *Model {
 	carrying := *m
-	carrying.window = math.MaxInt
+	carrying.window = math.MaxInt32
 	carrying.kept = carriedAnswers
 	return &carrying
 }

@@ -35,6 +35,9 @@ type Description struct {
 	Simultaneous bool // the model predicts every answer of a group submitted together, not only the first
 	// CorrectsStudents means that new models of the kind are served with checkpoint.Model.CorrectsStudents.
 	CorrectsStudents bool
+	// ReplacesRows means that the kind has an input row for each skill and outcome, and an output row for each skill. New models are
+	// served with checkpoint.Model.InputAnswers, OutputAnswers and CarriesStates.
+	ReplacesRows bool
 	// Windows returns the number of consecutive windows, of the given length, across which the model keeps its state in
 	// validation and testing, and in serving without checkpoint.Model.CarriesStates. A nil function means one window.
 	Windows func(window int) int

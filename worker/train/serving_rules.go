@@ -15,11 +15,11 @@ import (
 // cannot apply; see describePauses.
 func (j *Job) servingRules() checkpoint.Model {
 	shape := j.config.Shape
-	if shape.Architecture == "" && j.level >= featurelevel.LastingDKT {
+	kind, ok := kinds.Find(shape.Architecture)
+	if ok && kind.Describe().ReplacesRows && j.level >= featurelevel.LastingDKT {
 		inputs, outputs := countRowAnswers(j.data.Parts[sequence.Train], shape)
 		return checkpoint.Model{CarriesStates: true, InputAnswers: inputs, OutputAnswers: outputs}
 	}
-	kind, ok := kinds.Find(shape.Architecture)
 	if !ok || !kind.Describe().CorrectsStudents || j.level < featurelevel.StudentCorrections {
 		return checkpoint.Model{}
 	}

@@ -1,6 +1,7 @@
 package expand
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,32 +38,56 @@ func chooseMask(spec jobfile.Spec, run Run) (jobfile.MaskSpec, error) {
 // findDefaultKey returns the reference for a job that names no key. A job keeps its key, because stored answers cannot move to
 // another key. So does a cluster that has used only the public key, because its users join their tables to those pseudonyms.
 func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
-	if run.ScheduleMask != "" {
-		return run.ScheduleMask, nil
-	}
 	if study, ok := run.State.Job(nil, run.Extends); ok {
 		if extended, _, err := ParseStored(study); err == nil {
 			return extended.Mask.Key, nil
 		}
 	}
-	if key, ok := run.State.EarlierMaskKey(spec); ok {
-		return key, nil
-	}
+	earlier, hasRun := run.State.EarlierMaskKey(spec)
 	switch {
-	case hasOnlyPublicDatasets(run.State):
+	case hasRun:
+		return earlier, nil
+	case run.ScheduleMask != "" && hasFailed(run.State, spec.Name): // the reference has never worked, and may have been corrected
+		return cmp.Or(run.MaskReference, run.ScheduleMask), nil
+	case run.ScheduleMask != "":
+		return run.ScheduleMask, nil
+	case run.Level < featurelevel.SecretMasks: // an older leader would return to the public key
 		return "", nil
-	case run.MaskReference == "" && run.NeedsMaskKey && run.Level >= featurelevel.SecretMasks:
+	case hasOnlyPublicDatasets(run.State, run.MaskReference != ""):
+		return "", nil
+	case run.MaskReference == "" && run.NeedsMaskKey:
 		return "", errNoMaskKey
 	}
 	return run.MaskReference, nil
 }
 
-// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key. Benchmarks do
-// not count, because timing simulated students must not decide the key of real students.
-func hasOnlyPublicDatasets(v *state.View) bool {
+// hasFailed reports whether the newest job with a name has failed.
+func hasFailed(v *state.View, name string) bool {
+	jobs := v.JobsNamed(nil, name, 1)
+	return len(jobs) > 0 && jobs[0].Status == wire.Failed
+}
+
+// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key. Simulated students must not
+// decide the key of real students. Benchmarks therefore do not count, and on a cluster with a key, nor do jobs that chose the public key.
+func hasOnlyPublicDatasets(v *state.View, hasKey bool) bool {
 	public := mask.New([]byte(mask.DefaultKey)).Fingerprint()
-	all := slices.DeleteFunc(v.Datasets(nil), func(d *wire.Dataset) bool { return strings.HasSuffix(d.Name, wire.BenchmarkSuffix) })
-	return len(all) > 0 && !slices.ContainsFunc(all, func(d *wire.Dataset) bool { return d.Mask != public })
+	all := v.Datasets(nil)
+	if slices.ContainsFunc(all, func(d *wire.Dataset) bool { return d.Mask != public && !isBenchmarkDataset(d) }) {
+		return false
+	}
+	return slices.ContainsFunc(all, func(d *wire.Dataset) bool { return !isBenchmarkDataset(d) && (!hasKey || !choosesPublicKey(v, d.Name)) })
+}
+
+func isBenchmarkDataset(d *wire.Dataset) bool { return strings.HasSuffix(d.Name, wire.BenchmarkSuffix) }
+
+// choosesPublicKey reports whether the newest job with a name has mask.key: public.
+func choosesPublicKey(v *state.View, name string) bool {
+	jobs := v.JobsNamed(nil, name, 1)
+	if len(jobs) == 0 {
+		return false
+	}
+	spec, _, err := ParseStored(jobs[0])
+	return err == nil && spec.Mask.Key == mask.Public
 }
 
 // secretReference returns a value of mask.key, or "" if the value selects the public key.
@@ -89,10 +114,13 @@ func (s Submission) ScheduleMask(level int) (string, error) {
 
 // MaskWarning returns a warning if the job gets the public key without naming it, and otherwise "".
 func (s Submission) MaskWarning() string {
-	if s.Spec.LacksMaskKey() && s.writtenMask.Key == "" {
-		return jobfile.PublicMaskWarning
+	switch {
+	case !s.Spec.LacksMaskKey() || s.writtenMask.Key != "":
+		return ""
+	case s.Spec.Kind == "import":
+		return jobfile.PublicMaskWarning + `. For "cohort data import", pass --mask-key env:MASK_KEY`
 	}
-	return ""
+	return jobfile.PublicMaskWarning
 }
 
 // findModelMask returns the mask section of the job that created a scoring job's model version, so that the scores can be joined to

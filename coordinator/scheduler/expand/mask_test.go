@@ -54,6 +54,8 @@ func TestSubmit_ChoosesTheMaskKey(t *testing.T) {
 		"a public cluster key":      {run: expand.Run{MaskReference: mask.Public, NeedsMaskKey: true}, want: outcome{Warns: true}},
 		"only public datasets":      {earlier: []string{"open"}, run: keyed, want: outcome{Warns: true}},
 		"only public ones, no key":  {earlier: []string{"open"}, run: keyless, want: outcome{Warns: true}},
+		"only simulated students":   {earlier: []string{"tutor"}, run: keyed, want: secret},
+		"simulated ones, no key":    {earlier: []string{"tutor"}, run: keyless, want: outcome{Warns: true}},
 		"only a public benchmark":   {earlier: []string{"timing"}, run: keyed, want: secret},
 		"mixed datasets":            {earlier: []string{"open", "closed"}, run: keyed, want: secret},
 		"mixed datasets and no key": {earlier: []string{"open", "closed"}, run: keyless, want: outcome{Refuses: true}},
@@ -68,6 +70,8 @@ func TestSubmit_ChoosesTheMaskKey(t *testing.T) {
 				switch job {
 				case "closed":
 					readWithKey(t, cluster, job, "mask: {key: 'env:S'}", "a secret", wire.RegularRun)
+				case "tutor":
+					readWithKey(t, cluster, job, publicMask, mask.DefaultKey, wire.RegularRun)
 				case "timing":
 					readWithKey(t, cluster, job, publicMask, mask.DefaultKey, wire.Benchmark)
 				default:
@@ -121,7 +125,26 @@ func TestSubmit_StoresNoNewMaskSettingDuringAnUpgrade(t *testing.T) {
 		t.Error("a schedule with the public key was accepted, want an error")
 	}
 	run.MaskReference = clusterKey
+	if got := submit("").Spec.Mask.Key; got != "" {
+		t.Errorf("key of the job = %q, want none", got)
+	}
 	if got, err := submit("").ScheduleMask(run.Level); got != "" || err != nil {
 		t.Errorf("key of the schedule = %q, %v; want none", got, err)
+	}
+}
+
+func TestSubmit_ReplacesAScheduleReferenceThatHasNeverWorked(t *testing.T) {
+	c := schedulertest.Leveled(t, 1000)
+	s := mustExpand(t, lakeFile("nightly", "id"), expand.Run{})
+	job := wire.Job{ID: "nightly-1", Name: "nightly", Kind: s.Spec.Kind, Spec: s.Text, Role: wire.RegularRun}
+	c.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: s.Stages[:1]})
+	c.Node("w", 1)
+	c.Decide()
+	task := c.Running()[0]
+	c.Must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token, Error: "no such secret", Cause: wire.CauseFatal})
+
+	run := expand.Run{State: c.Store.Read(), ScheduleMask: "env:WRONG", MaskReference: clusterKey}
+	if got := mustExpand(t, lakeFile("nightly", "id"), run).Spec.Mask.Key; got != clusterKey {
+		t.Errorf("mask.key = %q, want %q", got, clusterKey)
 	}
 }

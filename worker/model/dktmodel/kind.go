@@ -24,7 +24,7 @@ type Kind struct{}
 
 // Describe implements model.Kind.
 func (Kind) Describe() model.Description {
-	return model.Description{ModelKind: jobfile.ModelSpec{Kind: jobfile.DKT}.Describe(), ThreadBytes: threadBytes}
+	return model.Description{ModelKind: jobfile.ModelSpec{Kind: jobfile.DKT}.Describe(), ReplacesRows: true, ThreadBytes: threadBytes}
 }
 
 func threadBytes(s kernels.Shape, m jobfile.ModelSpec, answers int) int64 {
