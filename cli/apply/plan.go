@@ -167,7 +167,8 @@ func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[s
 		if err := p.Resolve(ctx, &s.spec, dir, true); err != nil {
 			return err
 		}
-		_, err := p.API.PutSchedule(ctx, wire.ScheduleRequest{Spec: text, CheckIndex: had.ModifyIndex, KeepDeployment: keepDeployment})
+		q := wire.ScheduleRequest{Spec: text, CheckIndex: had.ModifyIndex, KeepDeployment: keepDeployment, Release: true}
+		_, err := p.API.PutSchedule(ctx, q)
 		return err //nolint:wrapcheck // Do adds the context
 	}
 	return c, nil

@@ -47,11 +47,14 @@ type ModelOutcome struct {
 	Promoted *bool            // nil if promotion was not requested
 	Why      string           // reason why the model was or was not promoted
 	Found    *wire.Evaluation // comparison with the production model; ResultOf leaves its Baseline and Gates empty
+	// RegisterOnly means that Why may name the command that releases the version, even if the job has no promote stage.
+	RegisterOnly bool
 }
 
 // ResultOf decodes the result of a job.
 func ResultOf(j wire.JobView) (Result, error) {
 	var r Result
+	r.RegisterOnly = j.RegisterOnly
 	for key, into := range map[string]any{
 		"kind": &r.Kind, "valid": &r.Valid, "test": &r.Test, "test_by_skill": &r.BySkill, "baselines": &r.Baselines, "weights_sha256": &r.Weights,
 		"learning_rate": &r.LR, "batch": &r.Batch,
@@ -134,6 +137,8 @@ func printRegisteredVersion(p *session.Session, l ModelOutcome, isEarlier bool) 
 	p.Printf("model    %s@%d", l.Model, l.Version)
 	staysInProduction := isEarlier && l.Promoted != nil && *l.Promoted
 	switch e := l.Found; {
+	case l.RegisterOnly && l.Why != "" && (l.Promoted == nil || !*l.Promoted): // even the weights in production may have new settings
+		p.Printf(" is not promoted: %s", humanize.OneLine(l.Why))
 	case staysInProduction, e != nil && e.Candidate == e.BaselineWeights && e.Candidate != wire.ErasedFile:
 		p.Printf(", whose weights are in production")
 	case l.Promoted != nil && !*l.Promoted:

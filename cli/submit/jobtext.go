@@ -17,7 +17,8 @@ import (
 // JobFileHelp is the help text about a command's FILE argument.
 const JobFileHelp = `FILE is a job file, or "-" for standard input. "cohort job init" prints a template. Relative
 paths in the file are resolved against the file's directory first, and then against the working
-directory. Use --set to override a key, for example --set train.epochs=2.`
+directory. Use --set to override a key, for example --set train.epochs=2. The value null
+removes a key.`
 
 // SetFlag returns the flag --set, which overrides keys of a job file.
 func SetFlag() cli.Flag {

@@ -4,7 +4,6 @@ package submit
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -26,17 +25,24 @@ func NoteInterruption(p *session.Session, c *cli.Context, id string, err error) 
 	return err
 }
 
-// Submit uploads a job's files and submits the job. overrides lists the keys that were changed for this run only.
-func Submit(
-	ctx context.Context, p *session.Session, api *client.Client, spec jobfile.Spec, dir string, overrides ...string,
-) (id string, err error) {
+// Submit uploads a job's files and submits the job.
+func Submit(ctx context.Context, p *session.Session, api *client.Client, spec jobfile.Spec, dir string) (id string, err error) {
 	text, err := UploadFiles(ctx, p, api, spec, dir)
 	if err != nil {
 		return "", err
 	}
-	r, err := api.SubmitJob(ctx, submitRequest(text, overrides))
-	PrintReplyWarning(p, r.Warning)
+	r, err := Send(ctx, p, api, wire.SubmitRequest{Spec: text})
 	return r.ID, err
+}
+
+// Send submits a job whose files are uploaded, and prints what the cluster says about it.
+func Send(ctx context.Context, p *session.Session, api *client.Client, q wire.SubmitRequest) (wire.SubmitReply, error) {
+	r, err := api.SubmitJob(ctx, q)
+	PrintReplyWarning(p, r.Warning)
+	if r.OwningSchedule != "" {
+		p.Inform("schedule %s owns the model, so this job is register-only: it will not change production", r.OwningSchedule)
+	}
+	return r, err
 }
 
 // UploadFiles uploads a job's files, and returns the job file that refers to the uploads. Relative paths start at dir.
@@ -99,17 +105,6 @@ func JobError(j wire.JobView) error {
 		}
 	}
 	return &exitcode.Error{Code: code, Text: fmt.Sprintf("job %s %s: %s", j.ID, j.Status, reason)}
-}
-
-// submitRequest returns the request that submits a job file. overrides lists the keys that were changed for this run only.
-func submitRequest(text string, overrides []string) wire.SubmitRequest {
-	isDeployKey := func(key string) bool { return key == "deploy" || strings.HasPrefix(key, "deploy.") }
-	return wire.SubmitRequest{
-		Spec:              text,
-		Overrides:         strings.Join(overrides, ","),
-		KeepDeployment:    len(overrides) > 0,
-		DeployAtPromotion: slices.ContainsFunc(overrides, isDeployKey),
-	}
 }
 
 // DetachFlag returns the flag --detach.

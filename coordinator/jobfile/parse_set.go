@@ -8,6 +8,7 @@ import (
 )
 
 // applyOverrides applies each "key=value" in d.set to the mapping root. A key is a dotted path, and a value is YAML.
+// The value null removes the key.
 func (d *decoder) applyOverrides(root *yaml.Node) {
 	for k, s := range d.set {
 		line := -k - 1
@@ -19,6 +20,11 @@ func (d *decoder) applyOverrides(root *yaml.Node) {
 		leaf, err := parseOverride(path, value)
 		if err != nil {
 			d.addError(line, "value is not YAML: %s", strings.ReplaceAll(err.Error(), "\n", " "))
+			continue
+		}
+		if leaf.Tag == "!!null" {
+			d.checkKey(path, line)
+			removeNode(root, "", strings.Split(path, "."))
 			continue
 		}
 		setLines(leaf, line, 0)

@@ -71,17 +71,17 @@ func (c fedCourse) lakeWith(dir string, book answerBook) string {
 	return fmt.Sprintf("source: {kind: lake, lake: {url: %q}}\ndata: {columns: %s}", dir, bookColumns)
 }
 
-// run runs a job file as "cohort job run" does, and returns the job's ID.
+// run runs a job file as "cohort job run --release" does, and returns the job's ID.
 func (c fedCourse) run(spec string, overrides ...string) string {
 	c.t.Helper()
 	if strings.Contains(spec, "schedule:") && len(overrides) == 0 {
-		schedule, err := c.api.PutSchedule(c.t.Context(), wire.ScheduleRequest{Spec: spec})
+		schedule, err := c.api.PutSchedule(c.t.Context(), wire.ScheduleRequest{Spec: spec, Release: true})
 		c.must(err)
 		run, err := c.api.TriggerSchedule(c.t.Context(), schedule.ID)
 		c.done(run, err)
 		return run.ID
 	}
-	reply, err := c.api.SubmitJob(c.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: strings.Join(overrides, ",")})
+	reply, err := c.api.SubmitJob(c.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: strings.Join(overrides, ","), Release: true})
 	c.done(reply, err)
 	return reply.ID
 }

@@ -87,21 +87,16 @@ func (s *school) noteValidatedEditions(c *courseLedger) {
 	}
 }
 
-// runExperiment trains on the first export with a training window. Its version is promoted, but lacks the added answers.
+// runExperiment trains on the first export with a training window and --release. Its version is promoted, but lacks the added answers.
 func (s *school) runExperiment(c *courseLedger, choice int) error {
 	spec := c.jobFile(choice, s.uploadAnswers(c.exported)) + "split: {train_window: 1d}\n"
-	return s.submitWith(spec, "data.events", "split.train_window")
+	_, err := s.submit(wire.SubmitRequest{Spec: spec, Overrides: "data.events,split.train_window", Release: true}, false)
+	return err
 }
 
 func (s *school) runFresh(c *courseLedger, choice int) error {
-	return s.submitWith(c.jobFile(choice, s.uploadEdition(c))+"fresh: true\n", "fresh")
-}
-
-func (s *school) submitWith(spec string, overrides ...string) error {
-	_, err := s.api.SubmitJob(s.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: strings.Join(overrides, ","), KeepDeployment: true})
-	if err != nil {
-		s.violate("a valid job file is accepted", "%v", err)
-	}
+	q := wire.SubmitRequest{Spec: c.jobFile(choice, s.uploadEdition(c)) + "fresh: true\n", Overrides: "fresh"}
+	_, err := s.submit(q, false)
 	return err
 }
 

@@ -44,7 +44,6 @@ var userOperations = map[string]userOperation{
 	"delete-model": {(*school).deleteAllVersions, 1, 2},
 
 	"export":        {(*school).extendExport, 6, 3},
-	"experiment":    {(*school).runExperiment, 3, 2},
 	"rename":        {(*school).renamePipeline, 4, 2},
 	"fresh":         {(*school).runFresh, 2, 1},
 	"backfill":      {(*school).backfill, 2, 1},
@@ -53,6 +52,9 @@ var userOperations = map[string]userOperation{
 	"features":      {(*school).runFeatures, 4, 2},
 	"skip-features": {(*school).runWithoutFeatures, 1, 1},
 	"erase-guest":   {(*school).eraseGuest, 2, 0},
+
+	"experiment":         {(*school).runRegisterOnly, 2, 1},
+	"experiment-release": {(*school).runExperiment, 1, 1},
 
 	"promote":        {(*school).promote, 2, 3},
 	"rollback-model": {(*school).rollBackModel, 2, 4},

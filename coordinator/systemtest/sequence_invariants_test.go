@@ -20,6 +20,7 @@ func (s *school) checkInvariants(c *courseLedger, choice int) {
 		s.checkProductionIsIntact(s.courses[name])
 		s.checkDeploymentSettings(s.courses[name])
 		s.checkRetrainingKeepsCleanVersions(s.courses[name])
+		s.checkRegisterOnlyJobs(s.courses[name])
 		s.checkLaterRunsWin(s.courses[name])
 		s.checkReplicas(s.courses[name])
 		s.checkHistories(s.courses[name])

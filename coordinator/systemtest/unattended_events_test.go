@@ -174,7 +174,8 @@ func (y *unattendedYear) acceptGap() {
 func (y *unattendedYear) runOnce(spec jobfile.Spec, overrides ...string) {
 	text, err := spec.Text()
 	y.must(err)
-	y.must(y.submitWith(text, overrides...))
+	_, err = y.submit(wire.SubmitRequest{Spec: text, Overrides: strings.Join(overrides, ","), Release: true}, false)
+	y.must(err)
 	y.within(5*time.Minute, y.unfinishedWork)
 }
 

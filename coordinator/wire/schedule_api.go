@@ -8,6 +8,8 @@ type ScheduleRequest struct {
 	CheckIndex uint64 `json:"check_index,omitempty"`
 	// KeepDeployment stores the schedule without applying the file's deploy section to the model's deployment.
 	KeepDeployment bool `json:"keep_deployment,omitempty"`
+	// Release allows a second schedule for a model.
+	Release bool `json:"release,omitempty"`
 }
 
 // CheckRequest is the body of a write whose only parameter is the expected index (compare-and-set).

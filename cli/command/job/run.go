@@ -15,6 +15,7 @@ import (
 
 func (p *program) jobRunCommand() *cli.Command {
 	flags := session.ClientFlags(submit.DetachFlag(), submit.SetFlag(), submit.ScheduleCheckFlag(),
+		&cli.BoolFlag{Name: "release", Usage: "release the version, or add a schedule, although a schedule owns the model"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"})
 	c := p.Command("run", "FILE", "submit a job and show its progress", flags, p.jobRun)
 	c.Description = submit.JobFileHelp + submit.ScheduleHelp + `
@@ -22,6 +23,11 @@ func (p *program) jobRunCommand() *cli.Command {
 The deploy section applies immediately, even if the run promotes nothing, and restarts a stopped
 model. A run with --set leaves the settings of a deployment unchanged, unless it overrides a
 deploy key and deploys its version.
+
+A schedule owns its model once the model has a production version. Any other job for that model
+is register-only, unless you pass --release: it changes nothing in production, and prints the
+command that releases its version. The schedule's file still releases, unless --set overrides
+more than fresh and source.accept_gap.
 
 A run with fresh=true discards the stored answers that its source no longer has, also for later
 runs. On a terminal, the command asks for confirmation first.

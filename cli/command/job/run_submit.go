@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -23,6 +25,7 @@ func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f submit.
 	switch {
 	case spec.Schedule.Cron == "" && c.IsSet("check-index"):
 		return "", exitcode.Usagef("--check-index applies only to job files with a schedule")
+	case spec.Schedule.Cron == "" && slices.Contains(f.OverriddenKeys(), "schedule"): // the user wants a single run
 	case spec.Schedule.Cron == "":
 		err = p.warnOfRemainingSchedule(c.Context, api, spec.Name)
 	case f.HasRunOverrides():
@@ -33,18 +36,24 @@ func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f submit.
 	if err != nil {
 		return "", err
 	}
-	return p.submitOnce(c.Context, api, f, spec)
+	return p.submitOnce(c, api, f, spec)
 }
 
 // submitOnce submits a job that is not a run of a schedule.
-func (p *program) submitOnce(ctx context.Context, api *client.Client, f submit.JobText, spec jobfile.Spec) (id string, err error) {
-	changes, err := apply.DeploymentChanges(ctx, api, spec)
+func (p *program) submitOnce(c *cli.Context, api *client.Client, f submit.JobText, spec jobfile.Spec) (id string, err error) {
+	changes, err := apply.DeploymentChanges(c.Context, api, spec)
 	if err != nil {
 		return "", err
 	}
-	id, err = submit.Submit(ctx, p.Session, api, spec, f.Dir, f.OverriddenKeys()...)
+	text, err := submit.UploadFiles(c.Context, p.Session, api, spec, f.Dir)
 	if err != nil {
 		return "", err
+	}
+	q := wire.SubmitRequest{Spec: text, Overrides: strings.Join(f.OverriddenKeys(), ","), Release: c.Bool("release")}
+	q.KeepDeployment = len(f.Set) > 0 // a leader of the previous release does not derive it from the overrides
+	r, err := submit.Send(c.Context, p.Session, api, q)
+	if err != nil || r.OwningSchedule != "" {
+		return r.ID, err
 	}
 	if len(f.Set) == 0 {
 		p.reportDifferences("deployment "+spec.Register.Model, changes)
@@ -52,7 +61,7 @@ func (p *program) submitOnce(ctx context.Context, api *client.Client, f submit.J
 		p.Inform("warning: deployment %s differs from the job's deploy section; with --set, that section applies only if "+
 			"a deploy key is overridden and the run deploys its version", spec.Register.Model)
 	}
-	return id, nil
+	return r.ID, nil
 }
 
 // storeAndTrigger saves a job as a schedule, and starts a run of it.
@@ -86,6 +95,7 @@ func (p *program) storeSchedule(c *cli.Context, api *client.Client, f submit.Job
 		return err
 	}
 	q := wire.ScheduleRequest{Spec: text, CheckIndex: submit.CheckRequest(c).CheckIndex, KeepDeployment: f.HasRunOverrides()}
+	q.Release = c.Bool("release")
 	stored, err := api.PutSchedule(c.Context, q)
 	if err != nil {
 		return err

@@ -47,7 +47,7 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := api.SubmitJob(c.Context, wire.SubmitRequest{Spec: text, KeepDeployment: true, Extends: s.Job})
+	r, err := submit.Send(c.Context, p.Session, api, wire.SubmitRequest{Spec: text, KeepDeployment: true, Extends: s.Job})
 	if err != nil {
 		return err
 	}

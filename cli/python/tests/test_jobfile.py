@@ -23,6 +23,12 @@ class JobFileTest(unittest.TestCase):
         self.uploaded.append(file.read())
         return f"{len(self.uploaded):064}"
 
+    def test_none_removes_a_key_and_creates_no_section(self) -> None:
+        job = {"name": "n", "deploy": {"replicas": 2}, "train": {"epochs": 3, "seed": 1}, "schedule": "@daily"}
+        settings = {"deploy": None, "train": {"epochs": None}, "tune": {"trials": None}, "schedule": {"zone": None}}
+        got = yaml.safe_load(resolve_files(job, settings, self.upload))
+        self.assertEqual(got, {"name": "n", "train": {"seed": 1}, "schedule": "@daily"})
+
     def test_files_are_uploaded_and_all_else_stays_as_it_is_written(self) -> None:
         (self.folder / "log.csv").write_text("a,b\n")
         (self.folder / "items.csv").write_text("c\n")

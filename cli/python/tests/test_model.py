@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import io
 import json
 import re
 import subprocess
@@ -56,6 +58,19 @@ class VersionTest(unittest.TestCase):
     def follow_advice(self, error: cohort.Error) -> None:
         for command in re.findall(r'"cohort ([^"]+)"', str(error)):
             self.run_command(*command.split())
+
+    def test_a_schedule_owns_its_model_until_train_releases(self) -> None:
+        job = {"name": "weekly", "kind": "pipeline", "schedule": "0 3 29 2 *", "source": {"kind": "attempts"}}
+        spec = json.dumps(job | {"model": {"kind": "rekt"}, "register": {"model": self.name}})
+        self.client._transport.request("POST", "/v1/schedules", {"spec": spec})
+        self.run_command("deploy", "stop", self.name)
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            third = self.train(epochs=3)
+        self.assertIn(f'"cohort model promote {self.name}@{third.version}"', printed.getvalue())
+        self.assertEqual(self.client._serving_versions(self.name), [])
+
+        self.client.train(self.answers, self.name, settings={"train": {"epochs": 3}}, progress=False, release=True)
+        self.assertEqual(self.client._serving_versions(self.name), [third.version])
 
     def test_a_standby_predicts_with_its_own_version(self) -> None:
         self.assertFalse(self.second.predict(self.answers).equals(self.want))

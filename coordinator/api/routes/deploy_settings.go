@@ -2,6 +2,8 @@ package routes
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -17,15 +19,21 @@ func (a *api) deploySettings(ctx context.Context, spec jobfile.Spec, q wire.Subm
 	}
 	c := &wire.DeploySettings{Model: spec.Register.Model, Spec: spec.Deploy}
 	switch {
-	case q.DeployAtPromotion:
+	case q.DeployAtPromotion || slices.ContainsFunc(overriddenKeys(q), isDeployKey):
 		c.AtPromotion = true
-	case q.KeepDeployment:
+	case q.KeepDeployment || q.Overrides != "":
 		return nil
 	default:
 		c.Start = a.productionStart(ctx, c.Model, c.Spec)
 	}
 	return c
 }
+
+func overriddenKeys(q wire.SubmitRequest) []string {
+	return strings.FieldsFunc(q.Overrides, func(r rune) bool { return r == ',' })
+}
+
+func isDeployKey(key string) bool { return key == "deploy" || strings.HasPrefix(key, "deploy.") }
 
 // productionStart returns the command that deploys a model's production version. It returns nil if that version cannot be
 // deployed, because the submitted job may be meant to replace it.

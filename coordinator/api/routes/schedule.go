@@ -108,6 +108,9 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 	if spec.Schedule.Cron == "" {
 		return wire.SubmitReply{}, service.Invalid("job file: schedule is missing")
 	}
+	if err := expand.CheckSecondSchedule(run.State, spec); err != nil && !q.Release {
+		return wire.SubmitReply{}, service.Conflict("%v", err)
+	}
 	s := wire.Schedule{
 		Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, Spec: q.Spec, SpecHash: hashText(q.Spec), When: spec.Schedule.Filled(),
 		StrictReading: run.ReadsStrictly(),

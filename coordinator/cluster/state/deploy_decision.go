@@ -66,6 +66,9 @@ func (t *tx) startAsDecided(c wire.StartDeployment, index uint64) (string, *wire
 // startForJob deploys a job's version according to the latest decision. If a user has stopped the model, the version is only
 // promoted, so that the model is up to date when it is started again.
 func (t *tx) startForJob(c wire.StartDeployment) (string, *wire.Error) {
+	if err := t.checkRegisterOnly(c.Model, c.Version, c.FromJob); err != nil {
+		return "", err
+	}
 	if err := t.checkRelease(c.Model, c.FromJob); err != nil {
 		return "", err
 	}

@@ -47,6 +47,7 @@ func (t *tx) feedAfterStage(s *wire.Stage) {
 			j.Reading.Until = s.Started
 		})
 		t.reclaimFeed(j)
+	case j.RegisterOnly: // only a user's release of its version offers its dataset
 	case s.Kind == stagekind.Validate:
 		t.offerDataset(j)
 	case s.Kind == stagekind.Register && !t.view().factsOf(j).Unattended:
@@ -70,7 +71,7 @@ func (t *tx) feedAfterRelease(model string, number int) {
 	}
 	t.offerDataset(producer)
 	for _, j := range slices.Backward(t.view().JobsNamed(nil, producer.Name, maxSearchedJobs)) {
-		if j.CreateIndex > producer.CreateIndex { // the pipeline has run again while the version waited
+		if j.CreateIndex > producer.CreateIndex && !j.RegisterOnly { // the pipeline has run again while the version waited
 			t.offerDataset(j)
 		}
 	}

@@ -36,7 +36,7 @@ func (v *View) feedingRunOf(j *wire.Job) *feedingRun {
 		Data:            v.describeDataset(j, validate.Outputs["dataset"], validate.Resolved["extraction"]),
 		Loss:            v.countedLoss(j.ID, validate.Loss, validate.Result),
 		End:             facts.End,
-		Regular:         v.IsRegularRun(j),
+		Regular:         v.mayFeed(j),
 		Validated:       validate.Status == wire.Done,
 		HasTraffic:      serving != nil && register.Status == wire.Done && register.Outputs["manifest"] == serving.Manifest,
 		Scheduled:       isScheduled,
@@ -48,6 +48,9 @@ func (v *View) feedingRunOf(j *wire.Job) *feedingRun {
 	r.Data.Reading.Until = cmp.Or(facts.End, r.Data.Reading.Until)
 	return &feedingRun{Run: r, validation: validate.Status}
 }
+
+// mayFeed reports whether a job is a regular run that may change its model's histories without a release.
+func (v *View) mayFeed(j *wire.Job) bool { return !j.RegisterOnly && v.IsRegularRun(j) }
 
 // describeDataset describes a dataset that a job has read.
 func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.FedDataset {

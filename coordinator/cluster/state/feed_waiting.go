@@ -43,7 +43,7 @@ func (v *View) regularRunsSince(feed *wire.Feed, read wire.FedDataset) (runs []*
 		jobs = append(jobs, v.JobsNamed(nil, newest.Name, maxSearchedJobs)...)
 	}
 	for _, j := range jobs {
-		if !j.Status.Final() || j.Reading.SubmitIndex <= read.Reading.SubmitIndex || !v.IsRegularRun(j) {
+		if !j.Status.Final() || j.Reading.SubmitIndex <= read.Reading.SubmitIndex || !v.mayFeed(j) {
 			continue
 		}
 		validate, ok := v.Stage(nil, j.ID, validateStage)

@@ -31,6 +31,7 @@ func HeldBackJobView(v *View, w *Watch, j *wire.Job, limit int, held HeldBack) w
 	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: v.mergedResult(w, j.ID)}
 	v.addStoredAnswersWarning(view.Result, j)
 	v.shortenJobGates(&view)
+	v.addReleaseAdvice(&view)
 	v.addOutcome(&view)
 	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
 	if ready != nil {

@@ -39,11 +39,11 @@ func (v *View) explainUnreleased(j *wire.JobView) string {
 		return ""
 	}
 	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+evaluateStage)
-	gaveWay := j.PostponeReason() != "" || decodeField[bool](j.Result, "older_run")
+	gaveWay := j.PostponeReason() != "" || decodeField[bool](j.Result, "older_run") || j.RegisterOnly
 	if isEvaluated && hasBaselineWeights(e) && !gaveWay {
 		return "the same weights were already in production"
 	}
-	if why := decodeField[string](j.Result, "why"); promoted != nil && why != "" {
+	if why := decodeField[string](j.Result, "why"); (promoted != nil || j.RegisterOnly) && why != "" {
 		return "not promoted: " + why
 	}
 	version := decodeField[int](j.Result, "version")

@@ -11,6 +11,9 @@ import (
 
 // promote moves a version of a model to a stage, or rolls production back.
 func (t *tx) promote(p wire.Promote) (string, *wire.Error) {
+	if err := t.checkRegisterOnly(p.Model, p.Version, p.FromJob); err != nil {
+		return "", err
+	}
 	if err := t.checkRelease(p.Model, p.FromJob); err != nil {
 		return "", err
 	}

@@ -9,11 +9,13 @@ import (
 // NamesFileOf returns the hash of the skill names that a model's pipeline has last read from a file, or "" if the pipeline
 // has no such file any more; see jobfile.Spec.HasNamesFile. dataset has the answers of the same run, and may be empty.
 //
-// Only regular runs count, and the run that registered the model's newest version.
+// Only regular runs count, and the run that registered the model's newest version. A register-only job counts only once
+// that version is in production.
 func (v *View) NamesFileOf(newest *wire.ModelVersion) (names, dataset string) {
 	for _, j := range v.JobsNamed(nil, v.pipelineOf(newest), 0) {
 		counts := v.IsRegularRun(j) || (j.ID == newest.Job && !v.IsBackfillRun(j))
-		if !counts || v.factsOf(j).Model != newest.Model {
+		isUnreleased := j.RegisterOnly && (j.ID != newest.Job || newest.Stage != wire.Production)
+		if !counts || isUnreleased || v.factsOf(j).Model != newest.Model {
 			continue
 		}
 		read, ok := v.Stage(nil, j.ID, jobfile.SkillNamesStage)

@@ -9,6 +9,8 @@ import (
 type JobFile struct {
 	Text, Hash string
 	Scheduled  bool // the file belongs to a stored schedule
+	// RegisterOnly means that the file belongs to a register-only job.
+	RegisterOnly bool
 }
 
 // CurrentJobFile returns the job file of a pipeline's schedule or, without a schedule, of its newest run. It returns the
@@ -26,7 +28,7 @@ func (v *View) CurrentJobFile(pipeline string) JobFile {
 			return JobFile{}
 		}
 	}
-	return JobFile{Text: runs[0].Spec, Hash: runs[0].SpecHash}
+	return JobFile{Text: runs[0].Spec, Hash: runs[0].SpecHash, RegisterOnly: runs[0].RegisterOnly}
 }
 
 // deleteSurplus deletes the listed versions and jobs that nothing needs. The leader selects them without that check.

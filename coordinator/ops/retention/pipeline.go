@@ -57,8 +57,12 @@ func limitedPipelines(v *state.View, files parsedFiles) (all []limitedPipeline) 
 	return all
 }
 
-// owns reports whether a job has run this pipeline for its current model, or has retrained one of its versions.
+// owns reports whether a job has run this pipeline for its current model, or has retrained one of its versions. The
+// limit of a register-only job covers only register-only jobs, so that it deletes no target of a rollback that others have trained.
 func (p limitedPipeline) owns(j *wire.Job) bool {
+	if p.file.RegisterOnly && !j.RegisterOnly {
+		return false
+	}
 	spec := p.files.parse(j.Spec)
 	return spec.Name == p.name && spec.Register.Model == p.model
 }

@@ -11,7 +11,7 @@ from cohort.advice import restate_for_train
 from cohort.errors import InvalidRequest, JobFailed, Unavailable
 from cohort.exports import Exports
 from cohort.frames import check_frame, pack_frame
-from cohort.jobfile import merge_keys, section_of
+from cohort.jobfile import merge_keys, section_of, without_none
 from cohort.model import Model
 from cohort.scores import Scores
 from cohort.settings import DEFAULT_ADDRESS, find_address, find_token
@@ -23,6 +23,12 @@ if TYPE_CHECKING:
 
 _STARTS_WITHIN = 120.0  # seconds to wait for a trained model to start serving
 _SHARED_HISTORIES = 30  # the feature level from which keep_history is valid without a course
+_DEPLOY = {"replicas": 1}  # the deploy section of train()
+
+
+def _with_deployment(settings: Mapping[str, object] | None) -> Mapping[str, object] | None:
+    """Add train's deploy section to its settings. A run with other overrides would leave a stopped model stopped."""
+    return merge_keys({"deploy": _DEPLOY}, settings) if isinstance(settings, Mapping) and settings else settings
 
 
 class Client(Scores, Students, Exports):
@@ -65,6 +71,7 @@ class Client(Scores, Students, Exports):
         course: str | None = None,
         settings: Mapping[str, object] | None = None,
         progress: bool = True,
+        release: bool = False,
     ) -> Model:
         """Train and deploy a model on a table with one row per answer. Return the model once it is serving.
 
@@ -75,10 +82,11 @@ class Client(Scores, Students, Exports):
         the model on the last seven days instead of on held-out students.
         course keeps the attempts that are sent to this model separate from those of other subjects. Without it, the
         model shares its attempts with the other models that have no course.
-        settings overrides job file keys, such as ``{"train": {"epochs": 3}}``.
+        settings overrides job file keys, such as ``{"train": {"epochs": 3}}``. None removes a key.
 
         The new model replaces any model that is serving under the same name, even if the new model is worse. To train a
-        model that others rely on, use a job file with gates.
+        model that others rely on, use a job file with gates. If a schedule owns the model, the new version is only
+        registered, unless release is True. The method then prints the command that releases the version.
         """
         if not re.fullmatch(r"[A-Za-z0-9][\w-]{0,50}", name, re.ASCII):
             raise ValueError(
@@ -103,7 +111,7 @@ class Client(Scores, Students, Exports):
             "model": {"kind": "rekt"},
             "gates": {"auc": 0, "accuracy": 0, "improvement": 0},
             "register": {"model": name, "promote": True},
-            "deploy": {"replicas": 1},
+            "deploy": _DEPLOY,
         }
         if split is not None:
             job["split"] = split
@@ -113,17 +121,25 @@ class Client(Scores, Students, Exports):
         elif not has_course_setting and self._feature_level() >= _SHARED_HISTORIES:
             job["keep_history"] = True
         try:
-            done = self.run(job, settings, progress)
+            done = self.run(job, _with_deployment(settings), progress, release=release)
         except (JobFailed, InvalidRequest) as e:
             e.args = (restate_for_train(str(e), settings if isinstance(settings, Mapping) else {}),)
             raise
         name = done["result"]["model"]  # settings may override register.model
         version = int(done["result"]["version"])
-        if not done["result"].get("promoted", True):
-            raise JobFailed(f"{name}@{version} was trained but not deployed: {done['result'].get('why')}")
-        self._await_version(name, version)
-        form = merge_keys(form, overrides)
-        return Model(self, name, version, done["id"], form.pop("columns"), form, section_of(settings, "mask"))
+        if not done.get("register_only"):
+            self._await_release(done["result"], deploys=(settings or {}).get("deploy", {}) is not None)
+        form = without_none(merge_keys(form, overrides))
+        mask = without_none(section_of(settings, "mask"))
+        return Model(self, name, version, done["id"], form.pop("columns", {}), form, mask)
+
+    def _await_release(self, result: Mapping[str, Any], *, deploys: bool) -> None:
+        """Raise JobFailed unless a job has promoted its version. If the job deploys, wait until the version serves."""
+        name, version = result["model"], int(result["version"])
+        if not result.get("promoted", True):
+            raise JobFailed(f"{name}@{version} was trained but not deployed: {result.get('why')}")
+        if deploys:
+            self._await_version(name, version)
 
     def _feature_level(self) -> int:
         """Return the cluster's feature level."""

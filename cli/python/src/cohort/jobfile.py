@@ -26,14 +26,16 @@ def read_text(job: JobFile) -> str:
 def resolve_files(job: JobFile, settings: Mapping[str, object], upload: Callable[[BinaryIO], str]) -> str:
     """Apply settings to a job, upload its files, and return the resulting text.
 
-    YAML scalars are not converted to Python values, so that the cluster decides what "on" or 012 means.
+    A setting of None removes its key. YAML scalars are not converted to Python values, so that the cluster decides
+    what "on" or 012 means.
     """
     if not isinstance(settings, Mapping):
         raise TypeError(f'settings is {settings!r}: pass a dict, such as {{"train": {{"epochs": 3}}}}')
     root = yaml.compose(read_text(job), Loader=yaml.BaseLoader)
     if not isinstance(root, yaml.MappingNode):
         raise ValueError("job is empty or is not a mapping: it needs job file keys, such as name and data")
-    _overlay(root, cast(yaml.MappingNode, _node_of(settings)))
+    root = _remove_keys(root, settings)
+    _overlay(root, cast(yaml.MappingNode, _node_of(without_none(settings))))
     folder = Path() if isinstance(job, Mapping) else Path(job).parent
     for key, holder, name in list(_named_files(root)):
         node = _get(holder, name)
@@ -69,6 +71,30 @@ def merge_keys(base: Mapping[str, Any], top: Mapping[str, Any]) -> dict[str, Any
         key: merge_keys(section_of(base, key), value) if isinstance(value, Mapping) else value
         for key, value in top.items()
     }
+
+
+def without_none(keys: Mapping[str, Any]) -> dict[str, Any]:
+    """Return nested keys without those that are None, and without the sections that had no other keys."""
+    kept: dict[str, Any] = {}
+    for key, value in keys.items():
+        if isinstance(value, Mapping) and value:
+            if section := without_none(value):
+                kept[key] = section
+        elif value is not None:
+            kept[key] = value
+    return kept
+
+
+def _remove_keys(node: yaml.MappingNode, settings: Mapping[str, object]) -> yaml.MappingNode:
+    """Return a copy of a mapping without the keys that are None in settings."""
+    pairs: list[tuple[yaml.Node, yaml.Node]] = []
+    for key, value in node.value:
+        setting = settings.get(key.value, {})
+        if isinstance(value, yaml.MappingNode) and isinstance(setting, Mapping):
+            pairs.append((key, _remove_keys(value, setting) if setting else value))
+        elif setting is not None:
+            pairs.append((key, value))
+    return yaml.MappingNode(node.tag, pairs, flow_style=node.flow_style)
 
 
 def _named_files(root: yaml.MappingNode) -> Iterator[tuple[str, yaml.MappingNode, str]]:

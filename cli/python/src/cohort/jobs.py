@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
+import sys
 import time
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, cast
@@ -41,25 +42,36 @@ class Jobs:
 
     _transport: Transport
 
-    def submit(self, job: JobFile, settings: Mapping[str, object] | None = None) -> str:
+    def submit(self, job: JobFile, settings: Mapping[str, object] | None = None, *, release: bool = False) -> str:
         """Submit a job file, or a dict with the same keys, and return the job ID.
 
-        settings overrides job file keys for a single run, such as ``{"train": {"epochs": 3}}``. If the job has a
-        schedule and no settings are given, the schedule is also saved.
+        settings overrides job file keys for a single run, such as ``{"train": {"epochs": 3}}``. None removes a key. If
+        the job has a schedule and no settings are given, the schedule is also saved.
+
+        If a schedule owns the model, any other job only registers its version, and a second schedule is refused.
+        release=True lifts both limits.
         """
         text = resolve_files(job, settings or {}, self._upload)
+        request: dict[str, object] = {"spec": text, "release": release}
         try:
             if not settings and has_schedule(text):
-                name = self._transport.request("POST", "/v1/schedules", {"spec": text}).json()["id"]
+                name = self._transport.request("POST", "/v1/schedules", request).json()["id"]
                 return str(self._transport.request("POST", f"/v1/schedules/{escape(name)}/trigger").json()["id"])
-            request = {"spec": text, "overrides": ",".join(_key_paths(settings or {}))}
+            request["overrides"] = ",".join(_key_paths(settings or {}))
             return str(self._transport.request("POST", "/v1/jobs", request).json()["id"])
         except InvalidRequest as e:
             raise self._locate_faults(job, e) from None
 
-    def run(self, job: JobFile, settings: Mapping[str, object] | None = None, progress: bool = True) -> Job:
-        """Submit a job and wait for it to finish."""
-        return self.follow(self.submit(job, settings), progress)
+    def run(
+        self,
+        job: JobFile,
+        settings: Mapping[str, object] | None = None,
+        progress: bool = True,
+        *,
+        release: bool = False,
+    ) -> Job:
+        """Submit a job and wait for it to finish. See submit() for settings and release."""
+        return self.follow(self.submit(job, settings, release=release), progress)
 
     def follow(self, job: str, progress: bool = True) -> Job:
         """Wait for a job to finish and show its progress. Ctrl-C stops waiting but leaves the job running.
@@ -76,6 +88,9 @@ class Jobs:
             raise
         if state["status"] != "done":
             raise JobFailed(f"job {state['id']} {state['status']}: {state.get('reason') or 'no reason was given'}")
+        result = state.get("result") or {}
+        if state.get("register_only") and result.get("why") and not result.get("promoted"):
+            print(f"{result['model']}@{result['version']} is not promoted: {result['why']}", file=sys.stderr)
         return state
 
     def job(self, job: str) -> Job:

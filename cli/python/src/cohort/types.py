@@ -180,6 +180,7 @@ class Job(TypedDict, total=False):
     result_note: str  # why the job trained no model, or did not promote its version
     test_auc: float  # absent if the job skipped its training
     retryable: bool
+    register_only: bool  # a schedule owns the model, so the job releases nothing
     loss: float
     valid_auc: float
     submitted_ms: int

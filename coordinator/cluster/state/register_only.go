@@ -1,0 +1,67 @@
+package state
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"cohort/coordinator/wire"
+)
+
+// checkRegisterOnly refuses a register-only job's request to promote or deploy a version. job is empty for a user's request. The
+// gates come first, so that they decide how the job ends.
+func (t *tx) checkRegisterOnly(model string, version int, job string) *wire.Error {
+	j := t.job(job)
+	v := t.version(model, version)
+	if j == nil || !j.RegisterOnly || v == nil {
+		return nil
+	}
+	if v.Stage == wire.Production {
+		return refuseWith(wire.CodePostponed, "%s@%d is already in production, and the job is register-only", model, version)
+	}
+	if err := t.checkUsable(v); err != nil {
+		return err
+	}
+	if err := t.checkUnattended(v, true); err != nil {
+		return err
+	}
+	if _, err := t.checkGates(t.model(model), v); err != nil && err.Code == wire.CodeGate {
+		return err
+	}
+	return refuseWith(wire.CodePostponed, "%s", t.view().adviseOnRelease(v, job))
+}
+
+// adviseOnRelease names the commands that release a register-only job's version, which has passed its gates.
+func (v *View) adviseOnRelease(version *wire.ModelVersion, job string) string {
+	const lead = "the job is register-only; to release the version, "
+	command := fmt.Sprintf(`"cohort model promote %s@%d"`, version.Model, version.Version)
+	incoming := 0
+	if d, ok := v.Deployment(nil, version.Model); ok && d.Status != wire.Ended {
+		command = fmt.Sprintf(`"cohort deploy start %s@%d"`, version.Model, version.Version)
+		incoming = d.Next
+	}
+	steps := "run " + command
+	if !version.Starter && (incoming != 0 || v.needsReevaluation(version)) {
+		steps = fmt.Sprintf(`run "cohort job retry %s --from %s", and then %s`, job, evaluateStage, command)
+	}
+	switch incoming {
+	case 0:
+		return lead + steps
+	case version.Version:
+		return fmt.Sprintf(`%sfinish its rollout with "cohort deploy promote %s"`, lead, version.Model)
+	}
+	return fmt.Sprintf("%swait for the rollout of %s@%d, %s", lead, version.Model, incoming, steps)
+}
+
+// addReleaseAdvice adds "why" to the result of a register-only job that has no promote stage, if its version could be released.
+func (v *View) addReleaseAdvice(j *wire.JobView) {
+	if !j.RegisterOnly || j.Status != wire.Done || j.Result["why"] != nil {
+		return
+	}
+	e, ok := v.Evaluation(nil, j.ID+"/"+evaluateStage)
+	if !ok || e.SummarizeFailedGates() != "" {
+		return
+	}
+	if version, ok := v.Version(nil, e.Model, decodeField[int](j.Result, "version")); ok && version.Stage != wire.Production {
+		j.Result["why"] = must(json.Marshal(v.adviseOnRelease(version, j.ID)))
+	}
+}

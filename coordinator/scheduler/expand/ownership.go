@@ -1,0 +1,97 @@
+package expand
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// This file decides what a submitted job may change if a schedule owns its model. Apply enforces wire.Job.RegisterOnly.
+
+// SchedulesOf returns the files of the stored schedules, including paused schedules, that register versions of a model.
+func SchedulesOf(v *state.View, model string) (files []jobfile.Spec) {
+	if model == "" {
+		return nil
+	}
+	for _, s := range v.Schedules(nil) {
+		if spec, err := jobfile.ParseStored(s.Name, s.Spec); err == nil && spec.Register.Model == model {
+			files = append(files, spec)
+		}
+	}
+	return files
+}
+
+// CheckSecondSchedule rejects a schedule's file if another schedule already retrains its model, unless both are stored already.
+func CheckSecondSchedule(v *state.View, spec jobfile.Spec) error {
+	owners := SchedulesOf(v, spec.Register.Model)
+	if v.Level() < featurelevel.OwnedModels || len(owners) == 0 || indexOfName(owners, spec.Name) >= 0 {
+		return nil
+	}
+	return fmt.Errorf(`schedule %s already retrains model %s: to try this file once, pass --set schedule=null; `+
+		`to rename the schedule, run "cohort schedule delete %[1]s" first; to keep both schedules, pass --release`,
+		owners[0].Name, spec.Register.Model)
+}
+
+func indexOfName(files []jobfile.Spec, name string) int {
+	return slices.IndexFunc(files, func(s jobfile.Spec) bool { return s.Name == name })
+}
+
+// LimitToRegistration makes a submitted job register-only if a schedule owns its model, and returns the name of that schedule.
+// Otherwise it changes nothing, and returns "". spec is the parsed file of the request q.
+func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spec, c *wire.SubmitJob) (schedule string, err error) {
+	m, ok := v.Model(nil, spec.Register.Model)
+	if q.Release || !ok || m.Production == 0 || v.Level() < featurelevel.OwnedModels {
+		return "", nil
+	}
+	owners := SchedulesOf(v, m.Name)
+	namesake := indexOfName(owners, spec.Name)
+	isScheduleFile := namesake >= 0 && spec.Schedule.Cron != "" && c.Job.Role == wire.RegularRun
+	if len(owners) == 0 || isScheduleFile {
+		return "", nil
+	}
+
+	c.Job.RegisterOnly = true
+	c.Deploy = nil
+	if _, isScheduled := v.Schedule(nil, spec.Name); isScheduled {
+		c.Job.Role = wire.Experiment
+	}
+	if namesake >= 0 && !keepsAnswersOf(owners[namesake], q.Spec) {
+		c.Job.RegularData = false
+	}
+	if slices.ContainsFunc(owners, func(s jobfile.Spec) bool { return s.Score.To == spec.Score.To }) {
+		err = keepScoresInCluster(c.Stages)
+	}
+	return owners[max(namesake, 0)].Name, err
+}
+
+// keepsAnswersOf reports whether a job file would leave the stored answers as a run of the schedule would. The schedule's next run
+// passes any other change on to the students' histories.
+func keepsAnswersOf(schedule jobfile.Spec, text string) bool {
+	spec, err := jobfile.ParseStored("job file", text)
+	if err != nil || spec.Fresh {
+		return false
+	}
+	return reflect.DeepEqual(spec.Source, schedule.Source) && reflect.DeepEqual(spec.Data, schedule.Data) && spec.Mask == schedule.Mask
+}
+
+// keepScoresInCluster removes the destination of a job's scores, so that they do not replace the scores of a schedule.
+func keepScoresInCluster(stages []wire.Stage) error {
+	b := builder{}
+	for k, s := range stages {
+		if s.Kind != stagekind.Export {
+			continue
+		}
+		var set wire.ExportSettings
+		b.addError(json.Unmarshal(s.Settings, &set))
+		set.To = ""
+		stages[k].Settings = b.settings(set)
+	}
+	return b.err
+}
