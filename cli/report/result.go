@@ -175,7 +175,7 @@ func PrintDeploymentOf(ctx context.Context, p *session.Session, api *client.Clie
 	if r.Starter != nil {
 		model = r.Starter.Model
 	}
-	if err != nil || model == "" {
+	if err != nil || model == "" || j.RegisterOnly {
 		return
 	}
 	d, _, err := api.Deployment(ctx, model, 0, 0)

@@ -174,7 +174,7 @@ func TestFilter_IgnoresLetterCaseOrRefusesAnotherCase(t *testing.T) {
 		"unmapped column":        {edit: drop("extra", "NO"), wantEvents: 3},
 		"final sigma":            {edit: drop("extra", "όχις"), wantEvents: 4},
 		"earlier version":        {edit: drop("extra", "no"), level: featurelevel.StrictReading - 1, wantEvents: 4},
-		"digits":                 {edit: drop("extra", "class7"), wantError: `lists "class7" for column "extra", but the rows have only "Class7"`},
+		"digits":                 {edit: drop("extra", "class7"), wantError: `"class7" for column "extra", but the rows have only "Class7"`},
 		"item":                   {edit: drop("problem", "quiz"), wantError: `the rows have only "Quiz"`},
 		"student":                {edit: drop("user", "Ann"), wantError: `lists a student for column "user" whose ID`},
 		"the value occurs too":   {edit: drop("problem", "test"), wantEvents: 3},

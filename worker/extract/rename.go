@@ -46,7 +46,8 @@ func (c lossCheck) readsOtherLog(ctx context.Context) (bool, error) {
 func (e edit) adviseOnRename() string {
 	feeder := e.a.Stored.Pipeline
 	if e.start.canKeep {
-		return fmt.Sprintf("To keep them, run this job file once under the name %s with --set source.accept_gap=true, and then rename it", feeder)
+		return fmt.Sprintf("To keep them, delete any schedule of the new name, run this job file once under the name %s "+
+			"with --set source.accept_gap=true, and then rename it", feeder)
 	}
 	return fmt.Sprintf("They belong to pipeline %s, which feeds the same model. To keep them, undo the edit of %s",
 		feeder, strings.Join(e.start.differences, ", "))

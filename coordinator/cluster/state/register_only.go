@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -16,7 +17,7 @@ func (t *tx) checkRegisterOnly(model string, version int, job string) *wire.Erro
 		return nil
 	}
 	if v.Stage == wire.Production {
-		return refuseWith(wire.CodePostponed, "%s@%d is already in production, and the job is register-only", model, version)
+		return refuseWith(wire.CodePostponed, "%s", explainInProduction(v))
 	}
 	if err := t.checkUsable(v); err != nil {
 		return err
@@ -36,7 +37,7 @@ func (v *View) adviseOnRelease(version *wire.ModelVersion, job string) string {
 	command := fmt.Sprintf(`"cohort model promote %s@%d"`, version.Model, version.Version)
 	incoming := 0
 	if d, ok := v.Deployment(nil, version.Model); ok && d.Status != wire.Ended {
-		command = fmt.Sprintf(`"cohort deploy start %s@%d"`, version.Model, version.Version)
+		command = fmt.Sprintf(`"cohort deploy start %s@%d%s"`, version.Model, version.Version, v.canaryFlagOf(job, d))
 		incoming = d.Next
 	}
 	steps := "run " + command
@@ -52,16 +53,42 @@ func (v *View) adviseOnRelease(version *wire.ModelVersion, job string) string {
 	return fmt.Sprintf("%swait for the rollout of %s@%d, %s", lead, version.Model, incoming, steps)
 }
 
-// addReleaseAdvice adds "why" to the result of a register-only job that has no promote stage, if its version could be released.
+// canaryFlagOf returns the flag that gives a release the canary that a job has asked for, or "" if it needs none.
+func (v *View) canaryFlagOf(job string, d *wire.Deployment) string {
+	const canary = "canary"
+	for _, s := range v.Stages(nil, job) {
+		var set wire.PromoteSettings
+		if s.Kind != stagekind.Promote || json.Unmarshal(s.Settings, &set) != nil || set.Deploy == nil {
+			continue
+		}
+		if set.Deploy.Strategy == canary && d.Spec.Strategy != canary {
+			return " --strategy " + canary
+		}
+	}
+	return ""
+}
+
+// addReleaseAdvice sets "why" in the result of a register-only job whose version has passed its gates. The job may have no promote stage,
+// and that stage's advice is outdated once production has changed.
 func (v *View) addReleaseAdvice(j *wire.JobView) {
-	if !j.RegisterOnly || j.Status != wire.Done || j.Result["why"] != nil {
+	hasOtherReason := j.Result["why"] != nil && !decodeField[bool](j.Result, "postponed")
+	if !j.RegisterOnly || j.Status != wire.Done || hasOtherReason {
 		return
 	}
 	e, ok := v.Evaluation(nil, j.ID+"/"+evaluateStage)
 	if !ok || e.SummarizeFailedGates() != "" {
 		return
 	}
-	if version, ok := v.Version(nil, e.Model, decodeField[int](j.Result, "version")); ok && version.Stage != wire.Production {
+	version, ok := v.Version(nil, e.Model, decodeField[int](j.Result, "version"))
+	switch {
+	case !ok:
+	case version.Stage != wire.Production:
 		j.Result["why"] = must(json.Marshal(v.adviseOnRelease(version, j.ID)))
+	case j.Result["why"] != nil:
+		j.Result["why"] = must(json.Marshal(explainInProduction(version)))
 	}
+}
+
+func explainInProduction(v *wire.ModelVersion) string {
+	return fmt.Sprintf("%s@%d is already in production, and the job is register-only", v.Model, v.Version)
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -58,6 +60,29 @@ func TestRegisterOnly_NamesTheCommandWithoutAPromoteStage(t *testing.T) {
 	const want = `"cohort deploy start rasch@3"`
 	if got := state.JobView(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
 		t.Errorf("note = %q, want it to name %s", got, want)
+	}
+}
+
+func TestRegisterOnly_KeepsTheCanaryThatTheJobAsksFor(t *testing.T) {
+	l := servingAt(t, wire.FeatureLevel)
+	release := batch("deploy")
+	release.Kind = stagekind.Promote
+	release.Settings = settingsOf(t, wire.PromoteSettings{Deploy: &jobfile.DeploySpec{Strategy: "canary"}})
+	l.submitRegisterOnly("trial", release)
+	l.declined(wire.CmdStartDeployment, startFromJob("trial"), wire.CodePostponed, `"cohort deploy start rasch@2 --strategy canary"`)
+}
+
+func TestRegisterOnly_UpdatesItsAdviceWhenProductionChanges(t *testing.T) {
+	l := servingAt(t, wire.FeatureLevel)
+	l.submitRegisterOnly("trial", append(l.lifeOf("w3"), batch("deploy", "register"))...)
+	l.ends("trial", "w3", asIs)
+	l.report("trial", "deploy", wire.TaskResult{Result: []byte(`{"promoted": false, "postponed": true, "why": "outdated advice"}`)})
+	l.must(wire.CmdPromote, to(3, wire.Production))
+	v := l.s.Read()
+	j, _ := v.Job(nil, "trial")
+	const want = "rasch@3 is already in production"
+	if got := state.JobView(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
+		t.Errorf("note = %q, want %q", got, want)
 	}
 }
 

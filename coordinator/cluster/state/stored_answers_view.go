@@ -39,11 +39,19 @@ func (v *View) explainAnswerUse(j *wire.Job) string {
 		return fmt.Sprintf("since the upgrade, the pipeline has one set of stored answers, which continues its last regular run. "+
 			"Job %s read the source later with other settings. Expired answers that only that job has read stay in its dataset, "+
 			"and are not in the set", use.OmittedJob)
+	case j.RegisterOnly && (isFresh || acceptsGap(s)) && use.Line == s.Line && v.answerSet(j.Name) != nil:
+		return "this register-only run keeps its answers apart, so neither fresh=true nor source.accept_gap=true affects later runs: " +
+			"to apply them to the pipeline, run the schedule's file without other overrides"
 	case isFresh && use.Line == s.Line && v.answerSet(j.Name) != nil:
 		return "this one-off run keeps its answers apart, so fresh=true does not discard the pipeline's stored answers: " +
 			"to discard them, override no key under source, data or mask"
 	}
 	return ""
+}
+
+func acceptsGap(extract *wire.Stage) bool {
+	var set wire.ExtractSettings
+	return json.Unmarshal(extract.Settings, &set) == nil && set.Source.AcceptGap
 }
 
 // planStoredAnswers plans a regular run's extraction from a source.
