@@ -72,21 +72,36 @@ func recordDirectory(t *testing.T, release keptRelease) {
 	s.start(s.IDs()...)
 	want.WaitingWeights = s.awaitWeights(want.WaitingJob)
 	want.Attempts = s.log(s.API)
-	text, err := json.MarshalIndent(want, "", " ")
+	s.saveRecording(release.archivePath(), archive, release.contentsPath(), want)
+}
+
+// saveRecording writes an archive, and its expected contents as JSON.
+func (s *site) saveRecording(archivePath string, archive []byte, contentsPath string, contents any) {
+	s.t.Helper()
+	text, err := json.MarshalIndent(contents, "", " ")
 	s.must(err)
-	s.must(os.MkdirAll(keptDirectories, 0o755))
-	s.must(os.WriteFile(release.contentsPath(), append(text, '\n'), 0o644))
-	s.must(os.WriteFile(release.archivePath(), archive, 0o644))
+	s.must(os.MkdirAll(filepath.Dir(archivePath), 0o755))
+	s.must(os.WriteFile(contentsPath, append(text, '\n'), 0o644))
+	s.must(os.WriteFile(archivePath, archive, 0o644))
 }
 
 // newRecordingSite builds a release, and starts it on recordingHost.
 func newRecordingSite(t *testing.T, release keptRelease) *site {
 	t.Helper()
-	program, err := BuildRelease(t.Context(), release.commit)
+	s := configureRecordingSite(t, release.commit, release.name())
+	s.start(s.IDs()...)
+	s.awaitWorkers(keptLayout.Workers)
+	return s
+}
+
+// configureRecordingSite builds a commit, and configures a cluster of that binary on recordingHost. It starts no process.
+func configureRecordingSite(t *testing.T, commit, name string) *site {
+	t.Helper()
+	program, err := BuildRelease(t.Context(), commit)
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := recordingPrefix + release.name()
+	dir := recordingPrefix + name
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -103,8 +118,6 @@ func newRecordingSite(t *testing.T, release keptRelease) *site {
 	s.moveToHost(recordingHost)
 	s.events = filepath.Join(s.Dir, "events.csv")
 	s.simulateFew(5, 30)
-	s.start(s.IDs()...)
-	s.awaitWorkers(keptLayout.Workers)
 	return s
 }
 
@@ -227,6 +240,12 @@ func (s *site) stopWorkers() {
 	for k := range keptLayout.Workers {
 		s.must(s.Terminate(WorkerID(k)))
 	}
+	s.awaitNoWorkers()
+}
+
+// awaitNoWorkers waits until no worker is ready.
+func (s *site) awaitNoWorkers() {
+	s.t.Helper()
 	s.poll("no ready worker", func() bool {
 		nodes, err := s.API.Nodes(s.ctx)
 		return err == nil && !slices.ContainsFunc(nodes, func(n wire.NodeView) bool { return n.Status == wire.NodeReady })
