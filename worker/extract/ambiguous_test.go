@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"testing"
 
@@ -202,16 +201,9 @@ func TestFilter_OnlyWarnsOfAnotherCaseInAnIncrement(t *testing.T) {
 }
 
 func TestFilter_KeepsItsCaseInAPipelineOfAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-	p := newRevisedSeries(t, "lake", "")
-	p.settings.Columns.ID = ""
-	p.settings.Filter = []settings.Filter{{Column: "id", Drop: []string{"no"}}}
+	// The pipeline drops the rows whose unmapped column id is "no". It has read week(1) and refusing(week(2)).
+	p, _ := openStoredSeries(t, "filter-case-level-29")
 	refusing := func(records []record) []record { return edited(records, func(r *record) { r.ID = "No" }) }
-	p.level = featurelevel.StrictReading - 1
-	p.send(slices.Concat(week(1), refusing(week(2))))
-	p.extract()
-
-	p.level = wire.FeatureLevel
 	p.send(refusing(week(3)))
 	r := p.extract()
 	p.expectResult(r, "still reads its source by the rules of an earlier release", true)

@@ -1,12 +1,8 @@
 package extract
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 
-	"cohort/coordinator/jobfile"
-	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 )
@@ -14,23 +10,8 @@ import (
 // Events that an earlier release has read are kept even if the source no longer has them. Their
 // names follow the current rules, and students keep their masked IDs.
 func TestExtract_ContinuesExtractionOfEarlierRelease(t *testing.T) {
-	t.Parallel()
-	b := newStageRunner(t)
-	dir := t.TempDir()
-	write := func(name, rows string) {
-		t.Helper()
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("user,problem,skill,correct,time\n"+rows), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: dir}}}
-	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
-	write("a.csv", "7.0,p1,s1,1,1\n")
-	first, plan, err := b.extractDirAs(1, s, "", "", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	e, err := lake.ReadExtraction(t.Context(), b.env.Blobs, first.Outputs["extraction"])
+	b, first := openStoredSeries(t, "first-release-level-1") // it has read the row "7.0,p1,s1,1,1"
+	e, err := lake.ReadExtraction(t.Context(), b.env.Blobs, first["extraction"])
 	if err != nil || e.Rules != 0 {
 		t.Fatalf("%+v, %v", e, err)
 	}
@@ -58,8 +39,8 @@ func TestExtract_ContinuesExtractionOfEarlierRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write("b.csv", "7.0,p1,\u00e9,1,9\n")
-	second, _, err := b.extractDirAs(2, s, base, plan, "")
+	writeLakeFile(t, b.settings, 2, "user,problem,skill,correct,time\n7.0,p1,\u00e9,1,9\n")
+	second, _, err := b.extractDir(b.settings, base, e.Plan, "")
 	if err != nil {
 		t.Fatal(err)
 	}

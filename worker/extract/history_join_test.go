@@ -2,44 +2,32 @@ package extract
 
 import (
 	"context"
-	"encoding/json"
 	"testing"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
-	"cohort/coordinator/wire"
-	"cohort/dataplane/settings"
+	"cohort/dataplane/lake"
 )
+
+// historyExport is the export that the stored pipelines have joined with ann's attempt of 2 January 2026.
+const historyExport = "user,problem,skill,correct,time\nann,p1,s1,1,2026-01-01T09:00:00Z\nann,p2,s1,0,2026-01-03T09:00:00Z\n"
 
 func TestExtract_ReproducesAHistoryByTheRuleThatJoinedIt(t *testing.T) {
 	t.Parallel()
-	b := newStageRunner(t)
-	l := &attemptLog{t: t, blobs: b.env.Blobs}
-	l.add("ann", "late", "s1", true)
-	l.waits[0].Time = 1_767_312_000_000_000 // 2 January 2026
-	b.env.Attempts = l.seal
-	b.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
-	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: settings.Attempts}}
-	export := b.put("user,problem,skill,correct,time\nann,p1,s1,1,2026-01-01T09:00:00Z\nann,p2,s1,0,2026-01-03T09:00:00Z\n")
-	extract := func(code int, recorded string) (wire.TaskResult, extractResult) {
-		t.Helper()
-		r, err := b.runAs(code, stagekind.Extract, s, map[string]string{"events": export, "recorded": recorded})
-		if err != nil {
-			t.Fatal(err)
+	for name, events := range map[string]int64{"history-level-22": 2, "history-level-23": 3} {
+		b := newStageRunner(t)
+		b.env.Attempts = (&attemptLog{t: t, blobs: b.env.Blobs}).seal
+		b.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
+		original := b.loadRuns(name)
+		inputs := map[string]string{"events": b.put(historyExport), "recorded": original.Outputs["extraction"]}
+		r, err := b.run(stagekind.Extract, original.Settings, inputs)
+		b.mustSucceed(err)
+		if got, want := r.Outputs["dataset"], original.Outputs["dataset"]; got != want {
+			t.Errorf("%s: reproduced dataset = %s, want %s", name, got, want)
 		}
-		var result map[string]extractResult
-		if err := json.Unmarshal(r.Result, &result); err != nil {
-			t.Fatal(err)
-		}
-		return r, result["dataset"]
-	}
-	for code, events := range map[int]int64{checkedRules: 2, joinRules: 3} {
-		original, got := extract(code, "")
-		if got.Events != events {
-			t.Errorf("stage version %d: got %d events, want %d", code, got.Events, events)
-		}
-		if _, again := extract(joinRules, original.Outputs["extraction"]); again.ID != got.ID {
-			t.Errorf("stage version %d: reproduced dataset %s with %d events, want %s", code, again.ID, again.Events, got.ID)
+		m, err := lake.ReadManifest(t.Context(), b.env.Blobs, r.Outputs["dataset"])
+		b.mustSucceed(err)
+		if m.Events != events {
+			t.Errorf("%s: events = %d, want %d", name, m.Events, events)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package extract
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,7 +13,6 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/worker/loss"
 	"cohort/worker/team/teamtest"
 )
@@ -110,16 +111,11 @@ func TestAddedSkills_IgnoreSourcesWithOneRowPerSkill(t *testing.T) {
 }
 
 func TestRevisions_RefuseToDropSkillsOfValidatedAnswers(t *testing.T) {
-	t.Parallel()
-	p := newRevisedSeries(t, "kafka", "updated")
-	p.level = featurelevel.Revisions - 1
+	p, _ := openStoredSeries(t, "second-skills-level-25") // it has validated the records, of which its first file has 100
 	records := withSecondSkill(week(1), 1)
-	p.send(records)
-	p.mustSucceed(p.runPipeline())
 	p.expectEvents(p.accepted, records)
 
-	p.level = featurelevel.Revisions
-	p.broker.Retain(t, "a", 0, 100)
+	p.mustSucceed(os.Remove(filepath.Join(p.settings.Source.Lake.URL, "part100100.csv")))
 	p.expectError(p.runPipeline(), "remove data.columns.updated")
 	p.settings.Columns.Updated = ""
 	p.mustSucceed(p.runPipeline())
@@ -252,22 +248,21 @@ func TestRevisions_ReplaceLakeFilesThatPredateTheColumn(t *testing.T) {
 	p.expectError(p.runPipeline(), "would be ignored; add the column to these files")
 }
 
+// The stored pipelines have read mistagged(week(1)), and then resent(week(1)).
 func TestRevisions_AreReproducedByTheOriginalRule(t *testing.T) {
-	t.Parallel()
-	for _, level := range []int{featurelevel.Revisions - 1, featurelevel.Revisions} {
-		p := newRevisedSeries(t, "lake", "updated")
-		p.level = level
-		p.send(mistagged(week(1)))
-		p.extract()
-		p.send(resent(week(1)))
-		original := p.extract().Outputs
-
-		p.level = wire.FeatureLevel
-		a := p.assignment(stagekind.Extract, p.settings, map[string]string{"recorded": original["extraction"]})
-		r, err := allTasks().Run(t.Context(), p.env, a)
-		p.mustSucceed(err)
-		if got := r.Outputs["dataset"]; got != original["dataset"] {
-			t.Errorf("level %d: reproduced dataset = %s, want %s", level, got, original["dataset"])
-		}
+	for name, want := range map[string][]record{
+		"retagged-level-25": slices.Concat(mistagged(week(1)), week(1)), // a revision could only add a skill
+		"retagged-level-26": week(1),
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, original := openStoredSeries(t, name)
+			a := p.assignment(stagekind.Extract, p.settings, map[string]string{"recorded": original["extraction"]})
+			r, err := allTasks().Run(t.Context(), p.env, a)
+			p.mustSucceed(err)
+			p.expectEvents(r, want)
+			if got := r.Outputs["dataset"]; got != original["dataset"] {
+				t.Errorf("reproduced dataset = %s, want %s", got, original["dataset"])
+			}
+		})
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 )
@@ -211,14 +210,10 @@ func teamWeek() []record {
 }
 
 func TestUpgrade_ReturnsTeamAnswersWithoutNewRecords(t *testing.T) {
-	t.Parallel()
-	p := newRevisedSeries(t, "lake", "updated")
-	p.level = featurelevel.StoredRecords - 1
-	p.send(resent(teamWeek()))
-	p.expectEvents(p.extract(), teamWeek()[1:])
+	p, earlier := openStoredSeries(t, "team-level-26") // it has read resent(teamWeek())
+	p.expectEvents(wire.TaskResult{Outputs: earlier}, teamWeek()[1:])
 	p.expireLake()
 
-	p.level = featurelevel.StoredRecords
 	upgraded := p.extract()
 	p.expectEvents(upgraded, teamWeek())
 	p.expectResult(upgraded, "1 answers have a newer record with the same ID and time", true)
@@ -227,15 +222,8 @@ func TestUpgrade_ReturnsTeamAnswersWithoutNewRecords(t *testing.T) {
 }
 
 func TestReproduction_ReadsEachPlanByTheRulesOfItsRun(t *testing.T) {
-	t.Parallel()
-	p := newRevisedSeries(t, "lake", "updated")
-	p.level = featurelevel.StoredRecords - 1
-	p.send(resent(week(1)))
-	p.extract()
-	p.sendHalfCredit(resent(resent(week(1)))[:1])
-	p.extract()
-
-	p.level = featurelevel.StoredRecords
+	// The pipeline has read resent(week(1)), and in a second run a newer record with half credit for the first answer.
+	p, _ := openStoredSeries(t, "half-credit-level-26")
 	p.extract()
 	p.send(mistagged(week(1)[2:])) // outdated records
 	p.sendHalfCredit(resent(resent(week(1)))[1:2])

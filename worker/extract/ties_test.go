@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/stagekind"
-	"cohort/dataplane/featurelevel"
+	"cohort/coordinator/wire"
 	"cohort/dataplane/settings"
 )
 
@@ -154,21 +154,14 @@ func TestTies_KeepAllSkillsUntilTheExportsDateDecides(t *testing.T) {
 }
 
 func TestTies_AreReproducedByTheRulesOfEachRun(t *testing.T) {
-	t.Parallel()
-	p := newRevisedSeries(t, "lake", "updated")
-	p.settings.Filter = []settings.Filter{{Column: "consent", Keep: []string{"yes"}}}
-	p.level = featurelevel.RepeatedExports - 1
-	p.export("1.csv", "", week(1))
-	p.extract()
-	p.export("2.csv", "u7", week(1), week(2))
-	earlier := p.extract()
-	p.expectEvents(earlier, slices.Concat(week(1), withoutStudent(week(2), "u7")))
-	p.level = featurelevel.RepeatedExports
+	// The pipeline filters by consent. It has read an export of week 1, and then one of weeks 1 and 2 without the consent of u7.
+	p, earlier := openStoredSeries(t, "withdrawn-consent-level-27")
+	p.expectEvents(wire.TaskResult{Outputs: earlier}, slices.Concat(week(1), withoutStudent(week(2), "u7")))
 	p.export("3.csv", "u7", week(1), week(2), week(3))
 	later := p.extract()
 	p.expectEvents(later, withoutStudent(slices.Concat(week(1), week(2), week(3)), "u7"))
 
-	for _, original := range []map[string]string{earlier.Outputs, later.Outputs} {
+	for _, original := range []map[string]string{earlier, later.Outputs} {
 		a := p.assignment(stagekind.Extract, p.settings, map[string]string{"recorded": original["extraction"]})
 		r, err := Tasks().Run(t.Context(), p.env, a)
 		p.mustSucceed(err)
