@@ -28,7 +28,8 @@ func TestRecord_KeepsCombinedNameFromBeforeUpgrade(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", when, d)
 		}
 	}
-	send("before the upgrade", false)
+	stored := wire.Attempt{Student: "ann", ID: "1", Skill: "a+b", Time: may2026} // what that level's releases made of sent
+	c.apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{stored}})
 	c.raise()
 	send("resent", false)
 	want.Options = 4
