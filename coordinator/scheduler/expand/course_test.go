@@ -108,8 +108,7 @@ func TestSharedLog_IsUnchangedBelowItsFeatureLevel(t *testing.T) {
 	if _, err := expand.Submit(modelFile("music", "keep_history: true"), expand.Run{Level: level}); err == nil {
 		t.Error("keep_history without a course was accepted, but the previous release cannot parse it")
 	}
-	c := schedulertest.NewCluster(t)
-	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+	c := schedulertest.NewClusterAtLevel(t, level)
 	if expand.JoinsSharedLog(c.Store.Read(), mustExpand(t, modelFile("music", deploysOne), expand.Run{}).Spec) {
 		t.Error("the job is subject to a refusal, although it cannot set keep_history yet")
 	}

@@ -65,7 +65,7 @@ func TestSubmit_ChoosesTheMaskKey(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster := schedulertest.Leveled(t, 1000)
+			cluster := schedulertest.NewCluster(t)
 			for _, job := range c.earlier {
 				switch job {
 				case "closed":
@@ -107,7 +107,8 @@ func TestSubmit_GivesThePublicKeyTheStagesOfAJobWithoutAKey(t *testing.T) {
 }
 
 func TestSubmit_StoresNoNewMaskSettingDuringAnUpgrade(t *testing.T) {
-	run := expand.Run{Level: featurelevel.SecretMasks - 1, State: schedulertest.NewCluster(t).Store.Read(), NeedsMaskKey: true}
+	const level = featurelevel.SecretMasks - 1
+	run := expand.Run{Level: level, State: schedulertest.NewClusterAtLevel(t, level).Store.Read(), NeedsMaskKey: true}
 	submit := func(lines string) expand.Submission {
 		t.Helper()
 		s, err := expand.Submit(lakeFile("p", "id")+lines, run)
@@ -134,7 +135,7 @@ func TestSubmit_StoresNoNewMaskSettingDuringAnUpgrade(t *testing.T) {
 }
 
 func TestSubmit_ReplacesAScheduleReferenceThatHasNeverWorked(t *testing.T) {
-	c := schedulertest.Leveled(t, 1000)
+	c := schedulertest.NewCluster(t)
 	s := mustExpand(t, lakeFile("nightly", "id"), expand.Run{})
 	job := wire.Job{ID: "nightly-1", Name: "nightly", Kind: s.Spec.Kind, Spec: s.Text, Role: wire.RegularRun}
 	c.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: s.Stages[:1]})

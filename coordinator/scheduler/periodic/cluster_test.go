@@ -11,7 +11,11 @@ type cluster struct{ *schedulertest.Cluster }
 
 func newCluster(t rapid.TB) *cluster { return &cluster{schedulertest.NewCluster(t)} }
 
-func leveled(t rapid.TB, now int64) *cluster { return &cluster{schedulertest.Leveled(t, now)} }
+func leveled(t rapid.TB, now int64) *cluster {
+	c := newCluster(t)
+	c.Now = now
+	return c
+}
 
 const (
 	hour = schedulertest.Hour

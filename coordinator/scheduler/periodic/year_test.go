@@ -334,7 +334,6 @@ func yearOf(t *testing.T, seed uint64) {
 	}
 	c := newCluster(t)
 	c.Now = moment(t, "2026-01-01 00:00")
-	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.Node("a", 20)
 	long := map[string]int64{"2026-05-03 02:30": 10 * day, "2026-06-07 02:30": 24 * day}
 	l := newSimulation(c, chance, func(j *wire.Job) int64 {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"cohort/coordinator/scheduler/placement"
-	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -13,7 +12,7 @@ import (
 // newLinkedCluster returns a cluster at the newest feature level, with the workers a, b and c.
 func newLinkedCluster(t *testing.T, cores int) *roundTest {
 	t.Helper()
-	c := &roundTest{&cluster{schedulertest.Leveled(t, 1000)}, map[string]placement.PendingRequest{}, placement.Rounds{}}
+	c := &roundTest{newCluster(t), map[string]placement.PendingRequest{}, placement.Rounds{}}
 	for _, id := range []string{"a", "b", "c"} {
 		c.Node(id, cores)
 	}

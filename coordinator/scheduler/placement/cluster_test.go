@@ -10,3 +10,7 @@ import (
 type cluster struct{ *schedulertest.Cluster }
 
 func newCluster(t rapid.TB) *cluster { return &cluster{schedulertest.NewCluster(t)} }
+
+func newClusterAtLevel(t rapid.TB, level int) *cluster {
+	return &cluster{schedulertest.NewClusterAtLevel(t, level)}
+}

@@ -14,7 +14,7 @@ import (
 
 // newTeamCluster returns a cluster with three workers of one core each.
 func newTeamCluster(t *testing.T) *cluster {
-	c := &cluster{schedulertest.Leveled(t, 1000)}
+	c := newCluster(t)
 	for _, id := range []string{"a", "b", "c"} {
 		c.Node(id, 1)
 	}
@@ -120,7 +120,7 @@ func TestDecide_NeverRecallsTheReaderOfASource(t *testing.T) {
 
 func TestDecide_PlacesBaselineBeforeTrainingGrows(t *testing.T) {
 	c := newTeamCluster(t)
-	c.Submit("j", 0, schedulertest.SubmitPipeline(t, featurelevel.DividedStages, "train: {workers: 3}\nfeatures: {skip: true}\n")...)
+	c.Submit("j", 0, schedulertest.SubmitPipeline(t, featurelevel.Newest, "train: {workers: 3}\nfeatures: {skip: true}\n")...)
 	for range []string{"extract", "validate", "shard"} {
 		c.Decide()
 		c.Finish()

@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // onGPUs returns an elastic training stage with up to maxTasks tasks, each of which needs the given percentage of a
@@ -57,14 +58,20 @@ func TestGPUs_TasksTakeOnlyTheCoresThatTheyNeed(t *testing.T) {
 	}
 }
 
-func TestGPUs_CPUJobLeavesOneCorePerGPU(t *testing.T) {
-	c := newGPUMachine(t)
-	c.Submit("cpu", 0, elastic(1, 1))
-	c.Decide()
-	c.Submit("gpu", 0, onGPUs(4, 100))
-	c.Decide()
-	c.Expect("cpu", wire.Resources{Cores: 12}, c.use("cpu"))
-	c.Expect("gpu", wire.Resources{Cores: 4, GPUs: wire.GPUs{100, 100, 100, 100}}, c.use("gpu"))
+func TestGPUs_CPUJobLeavesCoresForTheGPUs(t *testing.T) {
+	for level, want := range map[int]struct{ cpu, gpu int }{
+		featurelevel.Newest:            {cpu: 1, gpu: 8},
+		featurelevel.BorrowedCores - 1: {cpu: 12, gpu: 4},
+	} {
+		c := newClusterAtLevel(t, level)
+		c.GPUNode("a", 16, 4)
+		c.Submit("cpu", 0, elastic(1, 1))
+		c.Decide()
+		c.Submit("gpu", 0, onGPUs(4, 100))
+		c.Decide()
+		c.Expect(fmt.Sprint("cpu at level ", level), wire.Resources{Cores: want.cpu}, c.use("cpu"))
+		c.Expect(fmt.Sprint("gpu at level ", level), wire.Resources{Cores: want.gpu, GPUs: wire.GPUs{100, 100, 100, 100}}, c.use("gpu"))
+	}
 }
 
 func TestGPUs_FractionalTasksSpreadAcrossGPUs(t *testing.T) {
@@ -208,7 +215,6 @@ func TestGPUs_FractionalTasksStillSpreadWhileWholeGPUTaskRuns(t *testing.T) {
 
 func TestDecide_GrantsSpareCoresOnlyToGPUTasksIfWorkersLendCores(t *testing.T) {
 	c := newCluster(t)
-	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.GPUNode("a", 16, 4)
 	test := schedulertest.Stage("test", jobfile.Batch, 1)
 	test.Kind = stagekind.Test

@@ -24,7 +24,7 @@ type crashWard struct {
 // newCrashWard starts the workers of a layout such as "a b+c", in which b and c share a process.
 func newCrashWard(t *testing.T, layout string) *crashWard {
 	t.Helper()
-	w := &crashWard{ward: newWard(t, featurelevel.CrashLimits)}
+	w := &crashWard{ward: newWard(t)}
 	for process := range strings.FieldsSeq(layout) {
 		workers := strings.Split(process, "+")
 		w.processes = append(w.processes, workers)
@@ -195,7 +195,7 @@ func TestCrashLimit_IgnoresLostMachinesAndCrashesWithProgress(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWard(t, featurelevel.CrashLimits, "a")
+			w := newWard(t, "a")
 			job := w.run(elasticTraining("train", 1))
 			for count := range 20 {
 				incident(w, w.Running()[0], count+1)
@@ -208,7 +208,7 @@ func TestCrashLimit_IgnoresLostMachinesAndCrashesWithProgress(t *testing.T) {
 
 func TestCrashLimit_StartsOverWhenATaskSucceeds(t *testing.T) {
 	t.Parallel()
-	w := newWard(t, featurelevel.CrashLimits, "a")
+	w := newWard(t, "a")
 	job := w.run(schedulertest.Stage("many", jobfile.Batch, 10))
 	for range 10 {
 		w.crash("a")
@@ -285,7 +285,7 @@ func TestCrashLimit_StartsOverAfterARetry(t *testing.T) {
 
 func TestCrashLimit_StoresNothingBelowItsFeatureLevel(t *testing.T) {
 	t.Parallel()
-	w := &crashWard{ward: newWard(t, featurelevel.CrashLimits-1)}
+	w := &crashWard{ward: newWardAtLevel(t, featurelevel.CrashLimits-1)}
 	job := w.run(single())
 	for range 10 {
 		w.restart("a", "b")

@@ -12,7 +12,6 @@ import (
 func startRound(t *testing.T, minTasks, maxTasks, members int) *roundTest {
 	t.Helper()
 	c := newRoundTest(t, minTasks, maxTasks)
-	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.Node("spare", 1)
 	for _, k := range c.Running()[:members] {
 		c.request(k, 0, "")

@@ -18,7 +18,7 @@ var shortages = []string{"cores", "gpus", "memory"}
 // smaller than the job before it, so no failed request proves that a later request fails.
 func newLongQueue(tb testing.TB, shortage string, workers int) *cluster {
 	tb.Helper()
-	c := &cluster{schedulertest.Leveled(tb, 1000)}
+	c := newCluster(tb)
 	busy := schedulertest.Stage("s", jobfile.Batch, workers)
 	have := wire.Resources{Cores: 4, MemoryMB: 16_000}
 	switch shortage {

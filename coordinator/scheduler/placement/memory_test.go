@@ -71,7 +71,6 @@ func (c *cluster) reason(job string) string {
 func TestDecide_DoesNotOvercommitMemory(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.dataset("large", 199e6)
 	c.dataset("small", 1e5)
 	c.sized("a", 6)
@@ -91,7 +90,6 @@ func TestDecide_DoesNotOvercommitMemory(t *testing.T) {
 func TestDecide_OversizedJobReportsReasonAndWaitsForLargerWorker(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.dataset("large", 199e6)
 	c.sized("w1", 1)
 	c.sized("w2", 2)
@@ -114,8 +112,7 @@ func TestDecide_OversizedJobReportsReasonAndWaitsForLargerWorker(t *testing.T) {
 // Until the upgrade is finished, memory estimates are ignored, so that tasks are placed as in the previous release.
 func TestDecide_IgnoresMemoryEstimatesBeforeUpgrade(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t)
-	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.MemoryEstimates - 1})
+	c := newClusterAtLevel(t, featurelevel.MemoryEstimates-1)
 	c.dataset("large", 100e6)
 	c.sized("a", 1)
 	c.train("one", "large")

@@ -27,7 +27,7 @@ func TestDecide_RunsDiamondGraphAlongsideService(t *testing.T) {
 		bottom.After = append(bottom.After, name)
 	}
 	spec.Stages = append([]jobfile.GraphNode{bottom}, spec.Stages...) // the job file may list stages in any order
-	stages, err := expand.Stages(spec, expand.Run{})
+	stages, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		t.Fatal(err)
 	}

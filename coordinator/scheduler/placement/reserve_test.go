@@ -16,7 +16,7 @@ import (
 // newSmallWorkers returns a cluster whose workers have one core each.
 func newSmallWorkers(t *testing.T, ids ...string) *cluster {
 	t.Helper()
-	c := &cluster{schedulertest.Leveled(t, 1000)}
+	c := newCluster(t)
 	for _, id := range ids {
 		c.Node(id, 1)
 	}

@@ -52,7 +52,7 @@ func TestSimulation_KeepsProgressPrioritiesAndReasons(t *testing.T) {
 	}
 	for world := range worlds {
 		isSound := t.Run(fmt.Sprint(world), func(t *testing.T) {
-			s := &simulation{cluster: &cluster{schedulertest.Leveled(t, 1000)}, random: rand.New(rand.NewPCG(seed, world))}
+			s := &simulation{cluster: newCluster(t), random: rand.New(rand.NewPCG(seed, world))}
 			s.work = map[string]int{}
 			s.returns = map[string]int64{}
 			s.run()

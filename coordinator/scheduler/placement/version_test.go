@@ -11,7 +11,6 @@ import (
 // A task waits for a worker that supports its stage version, and does not delay other tasks.
 func TestDecide_PlacesTaskOnlyOnWorkerThatSupportsStageVersion(t *testing.T) {
 	c := newCluster(t)
-	c.Apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	worker := func(id string, stages map[stagekind.Kind][]int) {
 		c.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
 			ID: id, Session: "s", Resources: wire.Resources{Cores: 8}, Stages: stages,

@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Cluster is a state store with a fake leader. It uses neither Raft nor a real clock.
@@ -21,14 +22,16 @@ type Cluster struct {
 	Queue placement.Queue
 }
 
-// NewCluster returns a cluster without nodes.
-func NewCluster(t rapid.TB) *Cluster { return &Cluster{T: t, Store: state.New(), Now: 1000} }
+// NewCluster returns a cluster without nodes, at the newest feature level.
+func NewCluster(t rapid.TB) *Cluster { return NewClusterAtLevel(t, featurelevel.Newest) }
 
-// Leveled returns a cluster whose feature level allows schedules.
-func Leveled(t rapid.TB, now int64) *Cluster {
-	c := NewCluster(t)
-	c.Now = now
-	c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+// NewClusterAtLevel is like NewCluster, for a test whose subject is a feature level.
+func NewClusterAtLevel(t rapid.TB, level int) *Cluster {
+	t.Helper()
+	c := &Cluster{T: t, Store: state.New(), Now: 1000}
+	if level > featurelevel.Initial {
+		c.Must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+	}
 	return c
 }
 

@@ -39,7 +39,8 @@ type Traffic struct {
 // NewTraffic returns a cluster with the nodes n1 and n2, and the given number of registered versions.
 func NewTraffic(t rapid.TB, versions int) *Traffic {
 	t.Helper()
-	h := &Traffic{Cluster: Leveled(t, Noon), begin: Noon, Live: map[int]wire.LiveStats{}, Stuck: map[int]bool{}}
+	h := &Traffic{Cluster: NewCluster(t), begin: Noon, Live: map[int]wire.LiveStats{}, Stuck: map[int]bool{}}
+	h.Now = Noon
 	h.Key = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize))
 	public := h.Key.Public().(ed25519.PublicKey)
 	h.Public = wire.SigningKey{ID: wire.KeyID(public), Public: public, Owner: "c1"}
