@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/support/tiertest"
@@ -64,11 +65,12 @@ func replay(t testing.TB, all []history, n, m int, seed uint64, change func(hist
 		cand = append(cand, h)
 	}
 	_, accepted := check(t, quality.Input{Spec: driftOnly}, ref)
-	report, _ := check(t, quality.Input{Spec: driftOnly, Reference: accepted}, cand)
-	if report.Drift.Why != "" {
-		t.Fatal(report.Drift.Why)
+	_, candidate := check(t, quality.Input{Spec: driftOnly}, cand)
+	d := quality.Compare(accepted, candidate)
+	if d.Why != "" {
+		t.Fatal(d.Why)
 	}
-	return report.Drift
+	return d
 }
 
 func alarms(d *quality.Drift) bool {
@@ -251,26 +253,58 @@ func TestDrift_DetectsEachKindOfChange(t *testing.T) {
 	}
 }
 
-// A different population, with fewer skills and shorter histories, must raise an alarm.
+// checkPopulation checks a dataset at a feature level, with the events and the profile of the accepted dataset.
+func checkPopulation(t *testing.T, level int, accepted, all []history) *quality.Report {
+	t.Helper()
+	in := checkInput{Input: quality.Input{Spec: driftOnly}, level: level}
+	_, in.Reference = checkAgainst(t, in, accepted)
+	if level >= featurelevel.ChangingCourses {
+		in.HasBaseline = true
+		in.accepted = accepted
+	}
+	r, _ := checkAgainst(t, in, all)
+	return r
+}
+
+// A different population, with fewer skills and shorter histories, must be reported.
 func TestDrift_DetectsDifferentPopulation(t *testing.T) {
 	old := population(t, simulate.Config{Students: 300, Skills: 30, Answers: 40, Seed: 5})
 	fresh := population(t, simulate.Config{Students: 300, Skills: 12, Answers: 25, Seed: 6})
-	_, accepted := check(t, quality.Input{Spec: driftOnly}, old)
-	r, _ := check(t, quality.Input{Spec: driftOnly, Reference: accepted}, fresh)
-	if r.OK || !strings.Contains(r.Failure, "drift.population") || !strings.Contains(r.Failure, "is above") {
-		t.Errorf("%v: %s", r.OK, r.Failure)
+	exceedsChance := func(s quality.Statistic) bool { return s.Gate == "population" && s.Value > s.Bound }
+	r := checkPopulation(t, featurelevel.Newest, old, fresh)
+	if g := gate(t, r, "drift.population"); g.Status != quality.Warned {
+		t.Errorf("gate = %+v, want a warning", g)
 	}
-	r, _ = check(t, quality.Input{Spec: driftOnly, Reference: accepted}, old)
+	if !slices.ContainsFunc(r.Drift.Statistics, exceedsChance) {
+		t.Errorf("statistics = %+v, want one above its threshold", r.Drift.Statistics)
+	}
+	r = checkPopulation(t, featurelevel.Newest, old, old)
+	if !r.OK || slices.ContainsFunc(r.Drift.Statistics, exceedsChance) {
+		t.Errorf("a dataset drifts from itself:\n%s", text(t, r))
+	}
+
+	r = checkPopulation(t, featurelevel.ChangingCourses-1, old, fresh)
+	if r.OK || !strings.Contains(r.Failure, "drift.population") || !strings.Contains(r.Failure, "is above") {
+		t.Errorf("earlier level: %v: %s", r.OK, r.Failure)
+	}
+	r = checkPopulation(t, featurelevel.ChangingCourses-1, old, old)
 	if !r.OK {
-		t.Errorf("a dataset drifts from itself: %s", r.Failure)
+		t.Errorf("earlier level: a dataset drifts from itself: %s", r.Failure)
 	}
 }
 
 func TestDrift_SkipsComparisonWithTooFewStudents(t *testing.T) {
 	all := population(t, simulate.Config{Students: 100, Skills: 10, Answers: 10, Seed: 5})
-	_, accepted := check(t, quality.Input{Spec: driftOnly}, all)
-	r, _ := check(t, quality.Input{Spec: driftOnly, Reference: accepted}, all[:49])
+	r := checkPopulation(t, featurelevel.Newest, all[:49], all)
+	if g := gate(t, r, "drift.population"); g.Status != quality.Noted || len(g.Lines) > 0 || !r.OK {
+		t.Errorf("gate = %+v, want a note without statistics", g)
+	}
+	if got := r.Drift.Accepted.Students; got != 49 {
+		t.Errorf("accepted students = %d, want 49", got)
+	}
+
+	r = checkPopulation(t, featurelevel.ChangingCourses-1, all, all[:49])
 	if g := gate(t, r, "drift.population"); g.Status != quality.NotApplicable || !strings.Contains(g.Text, "49 students") || !r.OK {
-		t.Errorf("%+v", g)
+		t.Errorf("earlier level: %+v", g)
 	}
 }

@@ -148,11 +148,13 @@ func TestBootstrap_GivesTheSameReportInPartsOnOtherWorkers(t *testing.T) {
 	in := input(0)
 	in.At = night(3).UnixMilli()
 	_, in.Reference = check(t, in, all[:80])
-	want, _ := check(t, in, all)
+	in.HasBaseline = true
+	withBaseline := checkInput{Input: in, accepted: all[:80]}
+	want, _ := checkAgainst(t, withBaseline, all)
 	if len(want.Drift.Statistics) == 0 {
 		t.Fatalf("the profiles were not compared: %s", want.Drift.Why)
 	}
-	got, _, err := checkParts(t, checkInput{Input: in}, all, 1).merge().FinishWith(resampleInParts)
+	got, _, err := checkParts(t, withBaseline, all, 1).merge().FinishWith(resampleInParts)
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("error %v (-alone +in parts):\n%s", err, diff)
 	}

@@ -83,6 +83,7 @@ func TestCheck_PassesValidDataset(t *testing.T) {
 	want := []string{
 		"completeness passed", "nulls passed", "types passed", "duplicates passed", "order passed", "freshness passed", "skew passed",
 		"min_class passed", "min_events passed", "drift.answer_rate not applicable", "drift.population not applicable",
+		"drift.skills not applicable", "drift.times not applicable",
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)

@@ -50,8 +50,20 @@ func until(all []history, at time.Time) (out []history) {
 	return out
 }
 
+// weekly checks the answers before at. accepted is the profile of an earlier run on the same log, or nil.
 func weekly(t testing.TB, all []history, at time.Time, accepted *quality.Profile) (*quality.Report, *quality.Profile) {
-	return check(t, quality.Input{At: at.UnixMilli(), Spec: driftOnly, Reference: accepted}, until(all, at))
+	if accepted == nil {
+		return check(t, quality.Input{At: at.UnixMilli(), Spec: driftOnly}, until(all, at))
+	}
+	in := against(until(all, time.UnixMilli(accepted.At)), at)
+	in.Reference = accepted
+	return checkAgainst(t, in, until(all, at))
+}
+
+// compareUntil compares the profile of the answers before at with an accepted profile. A report shows only some of these statistics.
+func compareUntil(t testing.TB, all []history, at time.Time, accepted *quality.Profile) *quality.Drift {
+	_, p := weekly(t, all, at, nil)
+	return quality.Compare(accepted, p)
 }
 
 // A log that grows every week, with no change in the students' behaviour, raises an alarm in at most 1 of 100 weeks.
@@ -60,18 +72,17 @@ func TestDrift_FalseAlarmRateOnGrowingLogIsAtMostOnePercent(t *testing.T) {
 	n, weeks := 0, 0
 	for world := range uint32(drawn(10)) {
 		all := school(t, simulate.Config{Students: 3000, Skills: 30, Answers: 40, Seed: 100 + world}, 20)
-		var accepted *quality.Profile
-		for week := 10; week <= 20; week++ { // by week 10, as many learners leave as arrive
-			r, p := weekly(t, all, start.AddDate(0, 0, 7*week), accepted)
-			if accepted != nil {
-				weeks++
-				if !strings.HasPrefix(r.Drift.Compared, "the 7 days to ") || r.Drift.Candidate.Students < 100 {
-					t.Fatalf("%+v", r.Drift)
-				}
-				if alarms(r.Drift) {
-					n++
-					t.Log(r.Failure)
-				}
+		_, accepted := weekly(t, all, night(7*10), nil) // by week 10, as many learners leave as arrive
+		for week := 11; week <= 20; week++ {
+			r, p := weekly(t, all, night(7*week), accepted)
+			d := quality.Compare(accepted, p)
+			weeks++
+			if !strings.HasPrefix(d.Compared, "the 7 days to ") || d.Candidate.Students < 100 {
+				t.Fatalf("%+v", d)
+			}
+			if !r.OK || alarms(d) {
+				n++
+				t.Log(r.Failure, d.Statistics)
 			}
 			accepted = p
 		}
@@ -99,9 +110,9 @@ func TestDrift_ComparesOnlyTheNewWeek(t *testing.T) {
 		1:  "the 1 day to 2024-09-24 03:00:00Z with the 1 to 2024-09-17 03:00:00Z",
 		10: "the 10 days to 2024-10-03 03:00:00Z with the 10 to 2024-09-19 03:00:00Z",
 	} {
-		r, _ := weekly(t, all, last.AddDate(0, 0, days), accepted)
-		if r.Drift.Compared != want {
-			t.Errorf("%d days: compared %q, want %q", days, r.Drift.Compared, want)
+		d := compareUntil(t, all, last.AddDate(0, 0, days), accepted)
+		if d.Compared != want {
+			t.Errorf("%d days: compared %q, want %q", days, d.Compared, want)
 		}
 		answers := 0
 		for _, h := range until(all, last.AddDate(0, 0, days)) {
@@ -111,11 +122,12 @@ func TestDrift_ComparesOnlyTheNewWeek(t *testing.T) {
 				}
 			}
 		}
-		if r.Drift.Candidate.Answers != int64(answers) {
-			t.Errorf("%d answers of %d days compared, there are %d", r.Drift.Candidate.Answers, days, answers)
+		if d.Candidate.Answers != int64(answers) {
+			t.Errorf("%d answers of %d days compared, there are %d", d.Candidate.Answers, days, answers)
 		}
-		if days == 7 && (r.OK || !strings.Contains(r.Failure, "drift.answer_rate")) {
-			t.Errorf("the week's drift of %d students is not noticed", r.Drift.Candidate.Students)
+		isRateAlarm := func(s quality.Statistic) bool { return s.Alarm && s.Gate == "answer_rate" }
+		if days == 7 && !slices.ContainsFunc(d.Statistics, isRateAlarm) {
+			t.Errorf("the week's drift of %d students is not noticed", d.Candidate.Students)
 		}
 	}
 }
@@ -125,14 +137,14 @@ func TestDrift_ExplainsFallbackToWholeHistories(t *testing.T) {
 	all := school(t, simulate.Config{Students: 1000, Skills: 30, Answers: 40, Seed: 3}, 10)
 	compared := func(from, to time.Time) *quality.Drift {
 		_, accepted := weekly(t, all, from, nil)
-		r, _ := weekly(t, all, to, accepted)
-		if r.Drift.Why != "" {
-			t.Fatal(r.Drift.Why)
+		d := compareUntil(t, all, to, accepted)
+		if d.Why != "" {
+			t.Fatal(d.Why)
 		}
-		if !r.OK {
-			t.Errorf("%v to %v: %s", from, to, r.Failure)
+		if alarms(d) {
+			t.Errorf("%v to %v: %+v", from, to, d.Statistics)
 		}
-		return r.Drift
+		return d
 	}
 	at := start.AddDate(0, 0, 60)
 	for want, d := range map[string]*quality.Drift{
