@@ -19,7 +19,6 @@ import (
 	"testing"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/table/logtest"
@@ -107,7 +106,6 @@ func trainInProcess(b *testing.B, students task.Shards, blobs *traintest.Blobs, 
 	}
 	a := members.Assignment(b, 0, s)
 	env.Cores = runtime.GOMAXPROCS(0)
-	a.Stage.Code = stagekind.VersionAt(stagekind.Train, wire.FeatureLevel)
 	result, err := train.Train(ctx, env, a)
 	if err != nil {
 		b.Fatal(err)

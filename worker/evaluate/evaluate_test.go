@@ -40,9 +40,19 @@ func (r *round) evaluation(inputs map[string]string) wire.Assignment {
 		TestSettings: wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train, Baselines: true},
 		Name:         "dkt", Gates: jobfile.DefaultGates(),
 	})
-	a.Stage.Name, a.Stage.Kind, a.Stage.Code = "evaluate", stagekind.Evaluate, groups
+	a.Stage.Name = "evaluate"
+	traintest.SetKind(&a, stagekind.Evaluate)
 	maps.Copy(a.Stage.Inputs, inputs)
+	if inputs["production"] != "" {
+		a.Production = r.lineageWithoutOverlap()
+	}
 	return a
+}
+
+// lineageWithoutOverlap describes a production model that was not trained on any test student. Without a lineage, an evaluation
+// must assume an overlap, and does not use the production model.
+func (r *round) lineageWithoutOverlap() *wire.Lineage {
+	return &wire.Lineage{Manifest: r.put(wire.ModelManifest{Dataset: wire.ErasedFile})}
 }
 
 func (r *round) put(v any) string {
@@ -62,7 +72,7 @@ func (r *round) put(v any) string {
 func (r *round) test(weights string) metric.Binary {
 	r.t.Helper()
 	a := r.evaluation(map[string]string{"weights": weights})
-	a.Stage.Kind = stagekind.Test
+	traintest.SetKind(&a, stagekind.Test)
 	out, err := Test(r.t.Context(), r.env(0), a)
 	if err != nil {
 		r.t.Fatal(err)

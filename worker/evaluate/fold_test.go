@@ -24,8 +24,7 @@ func TestTestStage_SkipsAnEmptyFoldAndMeasuresTheNoiseOfOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := r.assignment(0, wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train})
-		a.Stage.Kind = stagekind.Test
-		a.Stage.Code = stagekind.VersionAt(stagekind.Test, featurelevel.SmallFolds)
+		traintest.SetKind(&a, stagekind.Test)
 		a.Stage.Inputs["weights"] = trained.Outputs["weights"]
 		result, err := Test(t.Context(), r.env(0), a)
 		if err != nil {
@@ -42,7 +41,7 @@ func TestTestStage_SkipsAnEmptyFoldAndMeasuresTheNoiseOfOthers(t *testing.T) {
 			continue
 		}
 		skipped++
-		a.Stage.Code = stagekind.VersionAt(stagekind.Test, featurelevel.SmallFolds-1)
+		traintest.SetLevel(&a, featurelevel.SmallFolds-1)
 		if _, err := Test(t.Context(), r.env(0), a); train.CauseOf(err) != wire.CauseFatal {
 			t.Errorf("fold %d before the upgrade: error = %v, want an input error", s.Split.Fold, err)
 		}

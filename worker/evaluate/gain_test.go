@@ -30,12 +30,12 @@ func TestEvaluate_HasAnalyticIntervalsAndTeamsFromTheirLevelOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := r.assignment(0, wire.EvaluateSettings{TestSettings: wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train}})
-	a.Stage.Kind = stagekind.Evaluate
+	traintest.SetKind(&a, stagekind.Evaluate)
 	a.Stage.Inputs["weights"] = trained.Outputs["weights"]
 	isSymmetric := func(e *wire.Evaluation) bool { return math.Abs(e.GainLow+e.GainHigh-2*e.Gain) < 1e-12 }
 
 	// The earlier version must neither request a round nor use the one that it gets.
-	a.Stage.Code = stagekind.VersionAt(stagekind.Evaluate, featurelevel.AnalyticIntervals-1)
+	traintest.SetLevel(&a, featurelevel.AnalyticIntervals-1)
 	elastic := a
 	elastic.Stage.Run = jobfile.Elastic
 	ctx, cancel := context.WithCancel(t.Context())
@@ -48,7 +48,7 @@ func TestEvaluate_HasAnalyticIntervalsAndTeamsFromTheirLevelOn(t *testing.T) {
 		t.Fatalf("earlier version: got %+v and error %v, want a bootstrap interval", earlier.Evaluation, err)
 	}
 
-	a.Stage.Code = stagekind.VersionAt(stagekind.Evaluate, featurelevel.AnalyticIntervals)
+	traintest.SetLevel(&a, featurelevel.Newest)
 	want, err := Evaluate(t.Context(), env, a)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/stagekind"
-	"cohort/coordinator/wire"
+	"cohort/worker/train/traintest"
 )
 
 func TestFitBaseline_GivesTheResultOfTheInlineFit(t *testing.T) {
@@ -31,8 +31,7 @@ func TestFitBaseline_GivesTheResultOfTheInlineFit(t *testing.T) {
 			hash := fitted.Outputs[logistic]
 			for _, kind := range []stagekind.Kind{stagekind.Evaluate, stagekind.Test} {
 				a := evaluation
-				a.Stage.Kind = kind
-				a.Stage.Code = stagekind.VersionAt(kind, wire.FeatureLevel)
+				traintest.SetKind(&a, kind)
 				a.Stage.Inputs = maps.Clone(a.Stage.Inputs)
 				want, err := Tasks().Run(t.Context(), env, a)
 				if err != nil {

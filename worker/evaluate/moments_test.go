@@ -3,6 +3,7 @@ package evaluate
 import (
 	"testing"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/sequence"
 	"cohort/worker/train/traintest"
@@ -41,7 +42,8 @@ func TestEvaluate_ComparesOnlyAnswersBothModelsPredict(t *testing.T) {
 		s := settings[pair[0]]
 		a := r.assignment(0, wire.EvaluateSettings{TestSettings: wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train}})
 		a.Stage.Inputs["weights"], a.Stage.Inputs["production"] = weights[pair[0]], weights[pair[1]]
-		a.Stage.Code = firsts - 1
+		traintest.SetKind(&a, stagekind.Evaluate)
+		a.Production = r.lineageWithoutOverlap()
 		result, err := Evaluate(t.Context(), r.env(0), a)
 		if err != nil {
 			t.Fatalf("%v: %v", pair, err)

@@ -101,16 +101,17 @@ func TestEvaluate_ComparesOnlyOnUnseenStudents(t *testing.T) {
 		"dataset missing":         {old, lineage(missing, split), nil, wire.OverlapUnknown},
 	} {
 		t.Run(name, func(t *testing.T) {
-			evaluate := func(data *maskedLog, version int) *wire.Evaluation {
+			evaluate := func(data *maskedLog, lineage *wire.Lineage) *wire.Evaluation {
 				env, a := r.env(0), r.evaluation(map[string]string{"weights": candidate, "production": production})
-				env.Shards, a.Stage.Code, a.Production = data, version, c.production
+				env.Shards = data
+				a.Production = lineage
 				result, err := Evaluate(t.Context(), env, a)
 				if err != nil {
 					t.Fatal(err)
 				}
 				return result.Evaluation
 			}
-			got, plain := evaluate(c.data, overlaps), evaluate(c.data, overlaps-1)
+			got, plain := evaluate(c.data, c.production), evaluate(c.data, r.lineageWithoutOverlap())
 			if c.cause == "" {
 				if d := cmp.Diff(plain, got); d != "" {
 					t.Errorf("the evaluation has changed: %s", d)
@@ -133,7 +134,7 @@ func TestEvaluate_ComparesOnlyOnUnseenStudents(t *testing.T) {
 				return seen[h.Student] && partOf(h.Student, split) == sequence.Test
 			})
 			unseen.Students = &students
-			want := evaluate(&unseen, overlaps-1)
+			want := evaluate(&unseen, r.lineageWithoutOverlap())
 			if got.Paired() != want.Of || got.Against != want.Against || got.GainLow != want.GainLow || want.Of.Answers >= plain.Of.Answers {
 				t.Errorf("compared %+v with %+v, want %+v with %+v", got.Paired(), got.Against, want.Of, want.Against)
 			}

@@ -8,7 +8,6 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/worker/budget"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
@@ -42,7 +41,8 @@ func TestStages_ResultsDoNotDependOnCores(t *testing.T) {
 	set := wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train, Baselines: true}
 	for kind, settings := range map[stagekind.Kind]any{stagekind.Test: set, stagekind.Evaluate: wire.EvaluateSettings{TestSettings: set}} {
 		a := r.assignment(0, settings)
-		a.Stage.Kind, a.Stage.Code, a.Stage.Inputs["weights"] = kind, stagekind.VersionAt(kind, featurelevel.AnswerIDs), trained.Outputs["weights"]
+		traintest.SetKind(&a, kind)
+		a.Stage.Inputs["weights"] = trained.Outputs["weights"]
 		var results [2]wire.TaskResult
 		for k, cores := range []int{1, 5} {
 			a.Task.Granted.Cores = cores

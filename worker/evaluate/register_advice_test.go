@@ -14,16 +14,13 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-const (
-	withProgress   = featurelevel.StudentProgress
-	beforeProgress = withProgress - 1
-)
+const beforeProgress = featurelevel.StudentProgress - 1
 
 // runAt runs a stage with the code of a feature level.
 func (r *round) runAt(env task.Env, kind stagekind.Kind, level int, a wire.Assignment) wire.TaskResult {
 	r.t.Helper()
-	a.Stage.Kind = kind
-	a.Stage.Code = stagekind.VersionAt(kind, level)
+	traintest.SetKind(&a, kind)
+	traintest.SetLevel(&a, level)
 	result, err := Tasks()[kind](r.t.Context(), env, a)
 	if err != nil {
 		r.t.Fatal(err)
@@ -68,7 +65,7 @@ func TestEvaluate_FindsNewAdviceForEqualWeights(t *testing.T) {
 	register := r.assignment(0, wire.RegisterSettings{TrainSettings: traintest.Settings(), Name: "dkt", MultiSkill: lake.Combine})
 	register.Stage.Inputs = map[string]string{"weights": weights, "dataset": log.dataset}
 	stored := r.manifestOf(r.runAt(env, stagekind.Register, beforeProgress, register))
-	current := r.manifestOf(r.runAt(env, stagekind.Register, withProgress, register))
+	current := r.manifestOf(r.runAt(env, stagekind.Register, featurelevel.Newest, register))
 	unfitted := current
 	unfitted.Curriculum = stored.Curriculum // a dkt model had no tracing
 	unconfirmed := current
@@ -80,11 +77,11 @@ func TestEvaluate_FindsNewAdviceForEqualWeights(t *testing.T) {
 		level      int
 		want       bool
 	}{
-		"identical rerun":     {current, weights, withProgress, false},
-		"other curriculum":    {unfitted, weights, withProgress, true},
-		"no ConfirmsProgress": {unconfirmed, weights, withProgress, true},
-		"other metadata":      {current, r.withOtherMetadata(weights), withProgress, true},
-		"other weights":       {stored, r.trial(2), withProgress, false},
+		"identical rerun":     {current, weights, featurelevel.Newest, false},
+		"other curriculum":    {unfitted, weights, featurelevel.Newest, true},
+		"no ConfirmsProgress": {unconfirmed, weights, featurelevel.Newest, true},
+		"other metadata":      {current, r.withOtherMetadata(weights), featurelevel.Newest, true},
+		"other weights":       {unfitted, r.trial(2), featurelevel.Newest, false},
 		"previous level":      {stored, weights, beforeProgress, false},
 	} {
 		a := r.evaluation(map[string]string{"weights": c.candidate, "production": weights})
@@ -117,10 +114,10 @@ func TestRegisterStarter_KeepsTheStoredVersion(t *testing.T) {
 		return r.runAt(env, stagekind.Starter, level, r.assignment(0, s))
 	}
 	stored := register(beforeProgress, "latin")
-	if again := register(withProgress, "latin", *stored.Version); again.Version.Manifest != stored.Version.Manifest {
+	if again := register(featurelevel.Newest, "latin", *stored.Version); again.Version.Manifest != stored.Version.Manifest {
 		t.Errorf("after the upgrade: got %+v, want %+v", r.manifestOf(again), r.manifestOf(stored))
 	}
-	if other := r.manifestOf(register(withProgress, "greek", *stored.Version)); !other.ConfirmsProgress || r.manifestOf(stored).ConfirmsProgress {
+	if other := r.manifestOf(register(featurelevel.Newest, "greek", *stored.Version)); !other.ConfirmsProgress || r.manifestOf(stored).ConfirmsProgress {
 		t.Errorf("got %+v and %+v, want only the new version to confirm progress", r.manifestOf(stored), other)
 	}
 }

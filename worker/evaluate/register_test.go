@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/stagekind"
+	"cohort/coordinator/student/curriculum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/worker/train/traintest"
@@ -22,11 +23,13 @@ func TestRegister_RecordsProvenance(t *testing.T) {
 		t.Fatal(errs[0])
 	}
 	weights := results[0].Outputs["weights"]
+	dataset := newMaskedLog(r, "key", 20, func(n int) (int, int) { return 0, n }).dataset
 	register := func(job, weights, best string) (wire.TaskResult, error) {
 		a := r.assignment(0, wire.RegisterSettings{TrainSettings: s, Name: "dkt", MultiSkill: "combine", JobSpec: "spec", Evaluation: "evaluate"})
-		a.Stage.Job, a.Stage.Kind = job, stagekind.Register
+		a.Stage.Job = job
+		traintest.SetKind(&a, stagekind.Register)
 		a.Stage.Inputs = map[string]string{
-			"weights": weights, "dataset": "d", "shards": "s", "extraction": "e", "features": "f", "folds": "o", "evaluation": "of a run",
+			"weights": weights, "dataset": dataset, "shards": "s", "extraction": "e", "features": "f", "folds": "o", "evaluation": "of a run",
 		}
 		if best != "" {
 			a.Stage.Inputs["best"] = best
@@ -50,7 +53,12 @@ func TestRegister_RecordsProvenance(t *testing.T) {
 	want := wire.ModelManifest{
 		FormatVersion: 1, Model: "dkt", Weights: weights, WeightsHash: weightsHash(t, results[0]), Engine: "kernels",
 		Skills: []string{"skill0", "skill1", "skill2", "skill3", "skill4"}, Window: s.Window, MultiSkill: "combine", Spec: s.Model, Train: s.Train,
-		Split: s.Split, Extraction: "e", Dataset: "d", Shards: "s", Features: "f", Folds: "o", JobSpec: "spec", Binary: "v1.2.3",
+		Split: s.Split, Extraction: "e", Dataset: dataset, Shards: "s", Features: "f", Folds: "o", JobSpec: "spec", Binary: "v1.2.3",
+		ConfirmsProgress: true,
+	}
+	want.Curriculum, err = curriculum.Fit(t.Context(), r.blobs, dataset, true, 1)
+	if err != nil {
+		t.Fatal(err)
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
@@ -88,6 +96,7 @@ func TestRegister_RecordsTheChosenBatch(t *testing.T) {
 		t.Fatal(errs[0])
 	}
 	a := r.assignment(0, wire.RegisterSettings{TrainSettings: s, Name: "m"})
+	traintest.SetKind(&a, stagekind.Register)
 	a.Stage.Inputs = map[string]string{"weights": results[0].Outputs["weights"], "batch": r.put(map[string]any{"batch": 128, "lr": 0.02})}
 	result, err := Register(t.Context(), r.env(0), a)
 	if err != nil {

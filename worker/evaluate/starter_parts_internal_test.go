@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
@@ -37,7 +38,9 @@ func TestFitStarterInParts_GivesTheSumsOfOnePass(t *testing.T) {
 	}
 	r := newRound(t, 1, students)
 	const members = 3
-	running := teamtest.StartTeam(t, members, r.env(0), r.assignment(0, traintest.Settings()), fit)
+	a := r.assignment(0, traintest.Settings())
+	traintest.SetKind(&a, stagekind.Evaluate)
+	running := teamtest.StartTeam(t, members, r.env(0), a, fit)
 	for rank := range members {
 		if _, err := running.Wait(rank); err != nil {
 			t.Errorf("member %d: %v", rank, err)

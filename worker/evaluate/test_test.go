@@ -28,7 +28,7 @@ func TestTestStage_BaselinesIgnoreAdditionalInputs(t *testing.T) {
 			t.Fatal(errs[0])
 		}
 		a := r.assignment(0, wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train, Baselines: true})
-		a.Stage.Kind = stagekind.Test
+		traintest.SetKind(&a, stagekind.Test)
 		a.Stage.Inputs["weights"] = results[0].Outputs["weights"]
 		result, err := Test(t.Context(), r.env(0), a)
 		if err != nil {
@@ -60,7 +60,7 @@ func TestTestStage_MeasuresModelAndBaselines(t *testing.T) {
 	s.Train.Epochs = 8
 	r, result := trainAlone(t, s)
 	a := r.assignment(0, wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train, Baselines: true})
-	a.Stage.Kind = stagekind.Test
+	traintest.SetKind(&a, stagekind.Test)
 	a.Stage.Inputs["weights"] = result.Outputs["weights"]
 	out, err := Test(t.Context(), r.env(0), a)
 	if err != nil {
@@ -104,6 +104,7 @@ func TestTestStage_PublishesFoldResultAsOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := r.assignment(0, wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train})
+		traintest.SetKind(&a, stagekind.Test)
 		a.Stage.Inputs["weights"] = trained.Outputs["weights"]
 		got, err := Test(t.Context(), r.env(0), a)
 		if err != nil {

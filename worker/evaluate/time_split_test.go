@@ -28,6 +28,7 @@ import (
 	"cohort/worker/stage"
 	"cohort/worker/task"
 	"cohort/worker/train"
+	"cohort/worker/train/traintest"
 )
 
 // Times of the logs, in microseconds. A log has 20 days, and its newest answer is at the end of the last day.
@@ -134,8 +135,8 @@ func timedEnv(r *round) task.Env {
 func (run timedRun) assign(r *round, s wire.Stage, production timedRun) wire.Assignment {
 	r.Round.Number++
 	a := r.assignment(0, s.Settings)
-	a.Level = wire.FeatureLevel
-	a.Stage.Kind, a.Stage.Code, a.Stage.Inputs = s.Kind, stagekind.VersionAt(s.Kind, wire.FeatureLevel), map[string]string{}
+	traintest.SetKind(&a, s.Kind)
+	a.Stage.Inputs = map[string]string{}
 	for name, from := range s.Inputs {
 		if by, output, _ := strings.Cut(from, "/"); run[by].Outputs[output] != "" {
 			a.Stage.Inputs[name] = run[by].Outputs[output]

@@ -46,7 +46,7 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		"other rate":        {func(s *setup) { s.old.Train.LR *= 2 }, ""},
 		"other window":      {func(s *setup) { s.old.Split.TrainWindow = 1 }, ""},
 		"other multi_skill": {func(s *setup) { s.old.MultiSkill = lake.First }, ""},
-		"previous level":    {func(s *setup) { s.level-- }, ""},
+		"previous level":    {func(s *setup) { s.level = featurelevel.NewerModels - 1 }, ""},
 		"tuned rate":        {func(s *setup) { s.inputs["best"] = r.put(map[string]float64{"train.lr": 0.123}) }, wire.UpdateData},
 		"erasure":           {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset} }, ""},
 		"erasure deadline":  {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset, Deadline: 1} }, wire.UpdateErasure},
@@ -66,7 +66,7 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 				MultiSkill: lake.Combine, ConfirmsProgress: true,
 			},
 			inputs: map[string]string{"weights": candidate, "production": production},
-			level:  featurelevel.NewerModels,
+			level:  featurelevel.Newest,
 		}
 		c.change(&s)
 		a := r.evaluation(s.inputs)
@@ -75,7 +75,7 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		if e.Update != c.want {
 			t.Errorf("%s: got the update %q, want %q", name, e.Update, c.want)
 		}
-		if want := s.level == featurelevel.NewerModels; (e.Level != 0) != want || (len(e.Baselines) > 0) != want {
+		if want := s.level == featurelevel.Newest; (e.Level != 0) != want || (len(e.Baselines) > 0) != want {
 			t.Errorf("%s: got the level %d and the baselines %v; want them set: %t", name, e.Level, e.Baselines, want)
 		}
 	}
@@ -121,8 +121,8 @@ func TestEvaluate_NamesTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
 		acceptsNewer bool
 		want         []string
 	}{
-		"accept_newer":    {level: featurelevel.ChangedSettings, acceptsNewer: true, want: []string{"split.train_window", "data.multi_skill"}},
-		"without the key": {level: featurelevel.ChangedSettings},
+		"accept_newer":    {level: featurelevel.Newest, acceptsNewer: true, want: []string{"split.train_window", "data.multi_skill"}},
+		"without the key": {level: featurelevel.Newest},
 		"previous level":  {level: featurelevel.ChangedSettings - 1, acceptsNewer: true},
 	} {
 		a := r.evaluation(inputs)

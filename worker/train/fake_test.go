@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/worker/budget"
 	"cohort/worker/cores"
 	"cohort/worker/task"
@@ -23,7 +24,7 @@ type round struct {
 	t        *testing.T
 	blobs    *traintest.Blobs
 	students *traintest.Students
-	version  int            // code version of the stage; 0 is an early version
+	level    int            // feature level of the cluster and the stage
 	memory   *budget.Budget // may be nil
 	share    *cores.Share   // may be nil
 
@@ -38,7 +39,7 @@ type round struct {
 
 func newRound(t *testing.T, members int, s *traintest.Students) *round {
 	t.Helper()
-	return &round{Members: traintest.NewMembers(t, members), t: t, blobs: &traintest.Blobs{}, students: s}
+	return &round{Members: traintest.NewMembers(t, members), t: t, blobs: &traintest.Blobs{}, students: s, level: featurelevel.Newest}
 }
 
 // env returns a member's environment. It leaves Kernels empty, so a job with kernels: auto uses this CPU's fastest
@@ -85,7 +86,7 @@ func withPortableKernels(s wire.TrainSettings) wire.TrainSettings {
 
 func (r *round) assignment(rank int, s any) wire.Assignment {
 	a := r.Assignment(r.t, rank, s)
-	a.Stage.Code = r.version
+	traintest.SetLevel(&a, r.level)
 	return a
 }
 

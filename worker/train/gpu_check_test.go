@@ -318,7 +318,6 @@ func TestTrain_ContinuesWithoutMemberWhoseGPUIsWrong(t *testing.T) {
 	t.Parallel()
 	_, alone := trainAlone(t, traintest.Settings())
 	l := newLeader(t, 2)
-	l.version = newAuditedRound(t, 1).version
 	l.formRound(wire.Round{Number: 8}, 0, 1)
 	var faultyErr error
 	var faulty sync.WaitGroup

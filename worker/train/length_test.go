@@ -9,7 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt"
 	"cohort/dkt/metric"
@@ -134,7 +133,6 @@ func TestOpen_KeepsTheLengthRuleOfStoredSettingsInTheNewestStage(t *testing.T) {
 	gains := map[string]float64{jobfile.LengthAuto: 0, jobfile.LengthAdaptive: minCycleGain, jobfile.LengthScaled: minCycleGain}
 	for length, want := range gains {
 		r, s := autoLengthRound(t, 1, false)
-		r.version = stagekind.VersionAt(stagekind.Train, wire.FeatureLevel)
 		s.Train.Length = length
 		j, err := Open(t.Context(), r.env(0), r.assignment(0, s))
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 // Expected hashes of the weights, and of the weights file, when traintest.ReKT trains on 80 students.
 const (
 	rektWeights = "4d83b5ed65dd6e8074beeb33a12064d7094b401897bab740b9df365d1027a4d9"
-	rektFile    = "632a76a50867887c124d68fc76c4bddad404971e0417da8932702f1130558f6c"
+	rektFile    = "c634af3baa469ca66fc6391a7228c5a5782595f4f573d641c219803a9d11fec4"
 )
 
 // A rekt job produces the same hash with any kernels and any number of members, even if it restarts midway. The

@@ -70,11 +70,11 @@ func TestTrain_SmallJobsMatchGoldenHashes(t *testing.T) {
 	}{
 		"plain": {
 			func() *traintest.Students { return traintest.NewStudents(80) },
-			"bbd24dde9e485d496cd181cf634dfa980d1d62ac2db0606c9054fb4a3d7e46d1", "2ef1340bd852c81ca84e6f48fe6ab0dc046628f92094f26da3f78995618e1d55",
+			"bbd24dde9e485d496cd181cf634dfa980d1d62ac2db0606c9054fb4a3d7e46d1", "e9cb83ee9e8d8099f348da7088323c217f030e5af28bbc2099195b0e9ac5ad41",
 		},
 		"inputs": {
 			func() *traintest.Students { return traintest.NewStudents(80).WithInputs() },
-			"1ec7ade68cabb736344c05f819019f6e92601fb9800c93ff66f753cf3540cbae", "1fb21c28bd98cb708be93f738bfbf66f98fafad4c6eb6b177c1a82900007f527",
+			"1ec7ade68cabb736344c05f819019f6e92601fb9800c93ff66f753cf3540cbae", "0665e01a3dfab3d0432665ffa68b0f30ac1015ffa9cc8464b2599b67ece7ff9e",
 		},
 	} {
 		for members := range 3 {

@@ -32,7 +32,8 @@ func rung(number, epochs int, change func(*wire.TrainSettings)) wire.TrialSettin
 func (r *round) runRung(s wire.TrialSettings, state, from string) wire.TaskResult {
 	r.t.Helper()
 	a := r.assignment(0, s)
-	a.Stage.Kind, a.Stage.Inputs["state"] = stagekind.Trial, state
+	traintest.SetKind(&a, stagekind.Trial)
+	a.Stage.Inputs["state"] = state
 	again := *a.Round
 	again.Number, again.From = again.Number+1, from
 	r.Round, a.Round = again, &again

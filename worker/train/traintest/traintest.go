@@ -22,6 +22,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/packed"
 	"cohort/worker/collective"
@@ -239,25 +240,39 @@ func NewMembers(t testing.TB, n int) *Members {
 	return m
 }
 
-// Assignment returns the assignment for the member with the given rank, in a stage with the given settings.
+// Assignment returns the assignment for the member with the given rank, in a train stage with the given settings.
+// The cluster and the stage have the newest feature level.
 func (m *Members) Assignment(t testing.TB, rank int, settings any) wire.Assignment {
 	t.Helper()
 	text, err := json.Marshal(settings)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return wire.Assignment{
+	a := wire.Assignment{
 		Task: wire.Task{ID: m.Round.Members[rank].Task, Granted: wire.Resources{Cores: 1}},
 		Stage: wire.Stage{
 			Job:      "job",
 			Name:     "train",
-			Kind:     stagekind.Train,
 			Run:      jobfile.Gang,
 			Settings: text,
 			Inputs:   map[string]string{"shards": "x"},
 		},
 		Round: &m.Round,
 	}
+	SetKind(&a, stagekind.Train)
+	return a
+}
+
+// SetKind changes the kind of an assignment's stage, and selects the newest feature level and stage version.
+func SetKind(a *wire.Assignment, kind stagekind.Kind) {
+	a.Stage.Kind = kind
+	SetLevel(a, featurelevel.Newest)
+}
+
+// SetLevel gives an assignment a feature level, and the stage version of that level.
+func SetLevel(a *wire.Assignment, level int) {
+	a.Level = level
+	a.Stage.Code = stagekind.VersionAt(a.Stage.Kind, level)
 }
 
 // Dial implements collective.Dial.
