@@ -23,17 +23,18 @@ func TestExtract_WarnsOfChangesInXAPIStatements(t *testing.T) {
 		events           int64
 		want             string // a part of the warnings, or "" if there must be none
 	}
+	current := currentVersion(stagekind.Extract)
 	for name, runs := range map[string][]run{
 		"a second site in a later increment": {
-			{identityRules, true, "east", "Activity", 1, ""},
-			{identityRules, false, "east", "Activity", 2, ""},
-			{identityRules, false, "west", "Activity", 3, "several sites"},
-			{identityRules, true, "west", "Activity", 4, "several sites"},
+			{current, true, "east", "Activity", 1, ""},
+			{current, false, "east", "Activity", 2, ""},
+			{current, false, "west", "Activity", 3, "several sites"},
+			{current, true, "west", "Activity", 4, "several sites"},
 		},
 		"a parent statement before the upgrade": {
 			{checkedRules, true, "east", "GroupActivity", 1, ""},
-			{identityRules, false, "east", "Activity", 2, outdatedRulesWarning},
-			{identityRules, true, "east", "Activity", 2, changedRulesWarning},
+			{current, false, "east", "Activity", 2, outdatedRulesWarning},
+			{current, true, "east", "Activity", 2, changedRulesWarning},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -60,7 +61,7 @@ func TestExtract_WarnsOfChangesInXAPIStatements(t *testing.T) {
 					a.Last = plan
 					a.Stage.Inputs = map[string]string{"base": last}
 				}
-				done, err := allTasks().Run(t.Context(), p.env, a)
+				done, err := allTasks().Run(t.Context(), p.env, withLevel(a))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -34,7 +34,7 @@ func (p compactTopic) run(code int, input string, stored *wire.StoredExtraction)
 		a.Last = p.plan
 		a.Stage.Inputs = map[string]string{input: p.last}
 	}
-	r, err := allTasks().Run(p.t.Context(), p.env, a)
+	r, err := allTasks().Run(p.t.Context(), p.env, withLevel(a))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -64,10 +64,10 @@ func TestExtract_KeepsTimeFormatOfFirstExtraction(t *testing.T) {
 	} {
 		p := newCompactTopic(t)
 		p.send(c.first...)
-		p.run(columnRules, "", nil)
+		p.run(currentVersion(stagekind.Extract), "", nil)
 		p.send(20250714)
 		for _, input := range []string{"base", "recorded"} {
-			got, _ := p.run(columnRules, input, nil)
+			got, _ := p.run(currentVersion(stagekind.Extract), input, nil)
 			if d := cmp.Diff(c.want, got); d != "" {
 				t.Errorf("%s, with the input %s: %s", name, input, d)
 			}
@@ -80,7 +80,7 @@ func TestExtract_CorrectsCompactTimesOnlyInFreshRun(t *testing.T) {
 	p := newCompactTopic(t)
 	expect := func(input string, stored *wire.StoredExtraction, wantTimes, wantWarnings []string) {
 		t.Helper()
-		times, result := p.run(columnRules, input, stored)
+		times, result := p.run(currentVersion(stagekind.Extract), input, stored)
 		if d := cmp.Diff([][]string{wantTimes, wantWarnings}, [][]string{times, result.Warnings}); d != "" || result.Lost != 0 {
 			t.Errorf("input %q: %d answers are lost, want 0. %s", input, result.Lost, d)
 		}

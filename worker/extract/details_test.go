@@ -44,7 +44,8 @@ func TestExtract_KeepsExpiredRecordsWhenDetailsAreMapped(t *testing.T) {
 		s.Columns.Options = options
 		encoded, err := json.Marshal(s)
 		p.mustSucceed(err)
-		stage := wire.Stage{Kind: stagekind.Extract, Settings: encoded, Code: columnRules, Inputs: map[string]string{"base": bases[string(encoded)]}}
+		stage := wire.Stage{Kind: stagekind.Extract, Settings: encoded, Code: currentVersion(stagekind.Extract)}
+		stage.Inputs = map[string]string{"base": bases[string(encoded)]}
 		r, err := allTasks().Run(t.Context(), p.env, wire.Assignment{Level: wire.FeatureLevel, Stored: stored, Stage: stage})
 		p.mustSucceed(err)
 		stored = &wire.StoredExtraction{Hash: r.Outputs["extraction"], Settings: encoded}
@@ -107,7 +108,7 @@ func TestExtract_AppliesConstantsToAttempts(t *testing.T) {
 
 	b.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
 	export := b.put("user,problem,skill,correct,time\nann,q0,z,1,2025-01-02T00:00:00Z\n")
-	r, err = b.runAs(columnRules, stagekind.Extract, s, map[string]string{"events": export})
+	r, err = b.run(stagekind.Extract, s, map[string]string{"events": export})
 	b.mustSucceed(err)
 	b.wantDetails(r, "true 4", "true 85", "true 4")
 }

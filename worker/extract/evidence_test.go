@@ -120,7 +120,6 @@ func TestExtract_KeepsSkillListsOptionsAndFirstTries(t *testing.T) {
 func TestExtract_MovesCorrectedAnswerInContinuedAndFullRuns(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
-	b.level = wire.FeatureLevel
 	l := &attemptLog{t: t, blobs: b.env.Blobs}
 	b.env.Attempts = l.seal
 	s := wire.ExtractSettings{
@@ -161,7 +160,7 @@ func TestExtract_KeepsFieldsOfAttemptThatReplacesExportedAnswer(t *testing.T) {
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: settings.Attempts}}
 	s.Columns.ID = "id"
 	export := b.put("id,user,problem,skill,correct,time\n50,ann,q0,z,1,2026-01-02T00:00:00Z\n")
-	r, err := b.runAs(joinRules, stagekind.Extract, s, map[string]string{"events": export})
+	r, err := b.run(stagekind.Extract, s, map[string]string{"events": export})
 	b.mustSucceed(err)
 	b.wantAnswers(r.Outputs["dataset"], logged)
 }

@@ -69,7 +69,7 @@ func (p *topicSeries) extract(schemaID byte, code int, fresh bool) []string {
 	if !fresh {
 		a.Last, a.Stage.Inputs = p.plan, map[string]string{"base": p.last}
 	}
-	r, err := allTasks().Run(p.t.Context(), p.env, a)
+	r, err := allTasks().Run(p.t.Context(), p.env, withLevel(a))
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -103,10 +103,12 @@ func TestExtract_WarnsIfCorrectedRulesGiveOtherEvents(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := newTopicSeries(t)
+			code := checkedRules - 1
 			for k, r := range runs {
-				if got := strings.Join(p.extract(r.schema, checkedRules-1+min(k, 1), r.fresh), "\n"); got != r.want {
+				if got := strings.Join(p.extract(r.schema, code, r.fresh), "\n"); got != r.want {
 					t.Errorf("run %d: got warnings %q, want %q", k, got, r.want)
 				}
+				code = currentVersion(stagekind.Extract)
 			}
 		})
 	}
@@ -115,10 +117,10 @@ func TestExtract_WarnsIfCorrectedRulesGiveOtherEvents(t *testing.T) {
 func TestExtract_WarnsOfTombstones(t *testing.T) {
 	t.Parallel()
 	p := newTopicSeries(t)
-	p.extract(plainSchema, checkedRules, false)
+	p.extract(plainSchema, currentVersion(stagekind.Extract), false)
 	p.broker.Produce(t, &kgo.Record{Topic: "a", Key: []byte("k")})
 	for k := range 2 { // the next increment must warn too, because its dataset still has the deleted answer
-		got := p.extract(plainSchema, checkedRules, false)
+		got := p.extract(plainSchema, currentVersion(stagekind.Extract), false)
 		if !slices.ContainsFunc(got, func(w string) bool { return strings.Contains(w, "tombstones") }) {
 			t.Errorf("increment %d: got warnings %q, want a warning of tombstones", k, got)
 		}
@@ -130,7 +132,7 @@ func TestExtract_WarnsIfCompactionMayHaveRemovedTombstones(t *testing.T) {
 	p := newTopicSeries(t)
 	warnsAfter := func(pause time.Duration) bool {
 		p.at += pause.Milliseconds()
-		return strings.Contains(strings.Join(p.extract(plainSchema, identityRules, false), " "), "delete.retention.ms")
+		return strings.Contains(strings.Join(p.extract(plainSchema, currentVersion(stagekind.Extract), false), " "), "delete.retention.ms")
 	}
 	if warnsAfter(0) || warnsAfter(72*time.Hour) {
 		t.Error("got a warning for a topic that is not compacted")

@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/worker/stage"
 	"cohort/worker/task"
@@ -38,7 +39,7 @@ type stageRunner struct {
 	log   bytes.Buffer
 	seen  []wire.Progress
 	at    int64 // time of the run, Unix milliseconds
-	level int   // the cluster's feature level in extractDir
+	level int   // feature level of the runs of a topicPipeline or a revisedSeries
 }
 
 func newStageRunner(t *testing.T) *stageRunner {
@@ -63,7 +64,19 @@ func (b *stageRunner) put(text string) string {
 const stageTimeout = 5 * time.Minute
 
 func (b *stageRunner) run(kind stagekind.Kind, settings any, inputs map[string]string) (wire.TaskResult, error) {
-	return b.runAs(stagekind.VersionAt(kind, wire.FeatureLevel), kind, settings, inputs)
+	return b.runAs(currentVersion(kind), kind, settings, inputs)
+}
+
+// currentVersion returns the version of a stage at the newest feature level.
+func currentVersion(kind stagekind.Kind) int { return stagekind.VersionAt(kind, featurelevel.Newest) }
+
+// withLevel gives an assignment the highest feature level at which a cluster creates stages of its version.
+func withLevel(a wire.Assignment) wire.Assignment {
+	a.Level = featurelevel.Newest
+	for stagekind.VersionAt(a.Stage.Kind, a.Level) > a.Stage.Code {
+		a.Level--
+	}
+	return a
 }
 
 // runAs runs the given version of a stage.
@@ -74,10 +87,10 @@ func (b *stageRunner) runAs(code int, kind stagekind.Kind, settings any, inputs 
 	}
 	ctx, cancel := context.WithTimeout(b.t.Context(), stageTimeout)
 	defer cancel()
-	return allTasks().Run(ctx, b.env, wire.Assignment{
+	return allTasks().Run(ctx, b.env, withLevel(wire.Assignment{
 		Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: b.at,
 		Stage: wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: text, Inputs: inputs, Code: code},
-	})
+	}))
 }
 
 const events = "user,problem,skill,correct,time\n" +

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -42,10 +43,11 @@ func TestExtract_GivesARenamedSkillItsNewestName(t *testing.T) {
 	}
 	write("a.csv", "ann,p1,s1,Draft,1,10\nann,p2,s1,Sums,1,30\nann,p3,s2,Lines,0,40\n")
 	expect(map[string]string{"s1": "Draft", "s2": "Lines"}, checkedRules, "", "")
-	base, plan := expect(map[string]string{"s1": "Sums", "s2": "Lines"}, joinRules, "", "")
+	current := currentVersion(stagekind.Extract)
+	base, plan := expect(map[string]string{"s1": "Sums", "s2": "Lines"}, current, "", "")
 
 	write("b.csv", "bob,p1,s1,Draft,1,20\nbob,p3,s2,Angles,1,50\n") // the answer on s1 arrives late
 	want := map[string]string{"s1": "Sums", "s2": "Angles"}
-	expect(want, joinRules, base, plan)
-	expect(want, joinRules, "", "")
+	expect(want, current, base, plan)
+	expect(want, current, "", "")
 }

@@ -28,7 +28,7 @@ func (b *stageRunner) readQuizzes(kind stagekind.Kind, level int, quizzes ...str
 	text, err := json.Marshal(wire.ImportSettings{Name: "quizzes", Columns: columns})
 	b.mustSucceed(err)
 	stage := wire.Stage{Kind: kind, Code: stagekind.VersionAt(kind, level), Settings: text, Inputs: map[string]string{"events": b.put(string(log))}}
-	r, err := allTasks().Run(b.t.Context(), b.env, wire.Assignment{Stage: stage})
+	r, err := allTasks().Run(b.t.Context(), b.env, wire.Assignment{Level: level, Stage: stage})
 	b.mustSucceed(err)
 	return r.Outputs
 }
@@ -46,7 +46,7 @@ func (b *stageRunner) submissionsOf(dataset string) (submissions []string) {
 func TestSubmissions_AreOrderedFromTheirLevelOn(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
-	for level, want := range map[int]bool{featurelevel.OrderedSubmissions - 1: false, featurelevel.OrderedSubmissions: true} {
+	for level, want := range map[int]bool{featurelevel.OrderedSubmissions - 1: false, featurelevel.Newest: true} {
 		for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
 			forward := b.readQuizzes(kind, level, "a", "b")
 			backward := b.readQuizzes(kind, level, "b", "a")

@@ -30,9 +30,9 @@ func (b *stageRunner) importAs(code int, log string) (d importResult, err error)
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	r, err := allTasks().Run(b.t.Context(), b.env, wire.Assignment{At: 1_769_904_000_000, Stage: wire.Stage{
+	r, err := allTasks().Run(b.t.Context(), b.env, withLevel(wire.Assignment{At: 1_769_904_000_000, Stage: wire.Stage{
 		Kind: stagekind.Import, Settings: text, Inputs: map[string]string{"events": b.put(log)}, Code: code,
-	}})
+	}}))
 	if err != nil {
 		return d, err
 	}
@@ -49,7 +49,8 @@ func TestImport_DropsImplausibleTimestamps(t *testing.T) {
 	log := names + "ann,p1,s1,1,2026-01-05 10:00:00\nann,p2,s1,1,2026-01-05 10:01:00\nann,p3,s1,0,2026-01-06 10:00:00\nann,p4,s1,1,2026-01-06 10:01:00\n" +
 		"bob,p1,s1,1,2026-01-07 10:00:00\nbob,p1,s1,1,2026-01-07 10:00:00\nbob,p2,s2,1,1970-01-01 00:03:10\nann,p5,s1,1,1980-01-01 00:00:10\ncy,p1,s1,1,2062-01-01 00:00:00\n"
 	b := newStageRunner(t)
-	d, err := b.importAs(timeRules, log)
+	current := currentVersion(stagekind.Import)
+	d, err := b.importAs(current, log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,10 +65,10 @@ func TestImport_DropsImplausibleTimestamps(t *testing.T) {
 	if d, err := b.importAs(timeRules-1, log); err != nil || d.Events != 8 {
 		t.Errorf("by the rules before: %+v, %v", d, err)
 	}
-	if d, err := b.importAs(timeRules, names+"ann,p1,s1,1,1\nann,p2,s1,1,2\nann,p3,s1,1,1767607200\n"); err != nil || d.Events != 3 || len(d.Warnings) != 1 {
+	if d, err := b.importAs(current, names+"ann,p1,s1,1,1\nann,p2,s1,1,2\nann,p3,s1,1,1767607200\n"); err != nil || d.Events != 3 || len(d.Warnings) != 1 {
 		t.Errorf("numbers that give an order: %+v, %v", d, err)
 	}
-	if _, err := b.importAs(timeRules, names+"ann,p1,s1,1,2026-02-05 10:00:00\n"); err == nil || !strings.Contains(err.Error(), "row 2") || !strings.Contains(err.Error(), "later than the run") {
+	if _, err := b.importAs(current, names+"ann,p1,s1,1,2026-02-05 10:00:00\n"); err == nil || !strings.Contains(err.Error(), "row 2") || !strings.Contains(err.Error(), "later than the run") {
 		t.Errorf("only answers of the future: %v", err)
 	}
 }
@@ -115,8 +116,8 @@ func TestExtract_KeepsOriginalTimeZoneRuleOfDataset(t *testing.T) {
 	add("a.parquet", 10)
 	begun, extraction, plan := times(timeRules-1, "", "")
 	add("b.parquet", 11)
-	more, _, _ := times(timeRules, extraction, plan)
-	fresh, _, _ := times(timeRules, "", "")
+	more, _, _ := times(currentVersion(stagekind.Extract), extraction, plan)
+	fresh, _, _ := times(currentVersion(stagekind.Extract), "", "")
 	if d := cmp.Diff([][]int{{10}, {10, 11}, {1, 2}}, [][]int{begun, more, fresh}); d != "" {
 		t.Error(d)
 	}

@@ -4,7 +4,6 @@ package extract
 const (
 	timeRules     = 4  // also of import, at featurelevel.LocalTimes
 	checkedRules  = 8  // at featurelevel.CheckedExports
-	joinRules     = 9  // at featurelevel.JoinedAnswers
 	identityRules = 9  // at featurelevel.CheckedGuesses
 	columnRules   = 10 // at featurelevel.TimeColumns
 	sourceRules   = 11 // at featurelevel.UniformSources

@@ -34,7 +34,7 @@ func BenchmarkImportAndShard(b *testing.B) {
 			b.Fatal(err)
 		}
 		stage := wire.Stage{Kind: kind, Settings: text, Inputs: inputs, Code: stagekind.VersionAt(kind, wire.FeatureLevel)}
-		r, err := allTasks().Run(b.Context(), env, wire.Assignment{At: 1_798_000_000_000, Stage: stage})
+		r, err := allTasks().Run(b.Context(), env, wire.Assignment{At: 1_798_000_000_000, Level: wire.FeatureLevel, Stage: stage})
 		if err != nil {
 			b.Fatal(err)
 		}

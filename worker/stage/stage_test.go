@@ -21,6 +21,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/stream"
 	"cohort/worker/extract"
@@ -78,11 +79,11 @@ func (b *stageRunner) put(text string) string {
 const stageTimeout = 5 * time.Minute
 
 func (b *stageRunner) run(kind stagekind.Kind, settings any, inputs map[string]string) (wire.TaskResult, error) {
-	return b.runAs(stagekind.VersionAt(kind, wire.FeatureLevel), kind, settings, inputs)
+	return b.runAt(featurelevel.Newest, kind, settings, inputs)
 }
 
-// runAs runs the given version of a stage.
-func (b *stageRunner) runAs(code int, kind stagekind.Kind, settings any, inputs map[string]string) (wire.TaskResult, error) {
+// runAt runs a stage as a cluster at the given feature level does.
+func (b *stageRunner) runAt(level int, kind stagekind.Kind, settings any, inputs map[string]string) (wire.TaskResult, error) {
 	text, err := json.Marshal(settings)
 	if err != nil {
 		b.t.Fatal(err)
@@ -90,8 +91,8 @@ func (b *stageRunner) runAs(code int, kind stagekind.Kind, settings any, inputs 
 	ctx, cancel := context.WithTimeout(b.t.Context(), stageTimeout)
 	defer cancel()
 	return allTasks().Run(ctx, b.env, wire.Assignment{
-		Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: b.at,
-		Stage: wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: text, Inputs: inputs, Code: code},
+		Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: b.at, Level: level,
+		Stage: wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: text, Inputs: inputs, Code: stagekind.VersionAt(kind, level)},
 	})
 }
 
