@@ -5,11 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dkt/sequence"
 	"cohort/worker/task"
 	"cohort/worker/team"
+	"cohort/worker/train/traintest"
 )
 
 func TestFirstOnItems_MarksFirstAnswerPerItem(t *testing.T) {
@@ -29,6 +31,7 @@ func TestFirstOnItems_MarksFirstAnswerPerItem(t *testing.T) {
 func TestCompareWithMean_UsesSkillMeanForFirstAnswers(t *testing.T) {
 	t.Parallel()
 	c := &comparison{env: task.Env{Logger: slog.New(slog.DiscardHandler)}, test: &sequence.Set{}}
+	traintest.SetKind(&c.a, stagekind.Evaluate)
 	var first, again []bool
 	for k := range 400 { // every second answer is a correct answer to a repeated question
 		is, skill, right := k%2 == 0, k/2%2, uint8(1)

@@ -117,7 +117,8 @@ func TestRegisterStarter_KeepsTheStoredVersion(t *testing.T) {
 	if again := register(featurelevel.Newest, "latin", *stored.Version); again.Version.Manifest != stored.Version.Manifest {
 		t.Errorf("after the upgrade: got %+v, want %+v", r.manifestOf(again), r.manifestOf(stored))
 	}
-	if other := r.manifestOf(register(featurelevel.Newest, "greek", *stored.Version)); !other.ConfirmsProgress || r.manifestOf(stored).ConfirmsProgress {
+	other := r.manifestOf(register(featurelevel.Newest, "greek", *stored.Version))
+	if !other.ConfirmsProgress || r.manifestOf(stored).ConfirmsProgress {
 		t.Errorf("got %+v and %+v, want only the new version to confirm progress", r.manifestOf(stored), other)
 	}
 }

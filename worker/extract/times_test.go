@@ -65,10 +65,12 @@ func TestImport_DropsImplausibleTimestamps(t *testing.T) {
 	if d, err := b.importAs(timeRules-1, log); err != nil || d.Events != 8 {
 		t.Errorf("by the rules before: %+v, %v", d, err)
 	}
-	if d, err := b.importAs(current, names+"ann,p1,s1,1,1\nann,p2,s1,1,2\nann,p3,s1,1,1767607200\n"); err != nil || d.Events != 3 || len(d.Warnings) != 1 {
+	d, err = b.importAs(current, names+"ann,p1,s1,1,1\nann,p2,s1,1,2\nann,p3,s1,1,1767607200\n")
+	if err != nil || d.Events != 3 || len(d.Warnings) != 1 {
 		t.Errorf("numbers that give an order: %+v, %v", d, err)
 	}
-	if _, err := b.importAs(current, names+"ann,p1,s1,1,2026-02-05 10:00:00\n"); err == nil || !strings.Contains(err.Error(), "row 2") || !strings.Contains(err.Error(), "later than the run") {
+	_, err = b.importAs(current, names+"ann,p1,s1,1,2026-02-05 10:00:00\n")
+	if err == nil || !strings.Contains(err.Error(), "row 2") || !strings.Contains(err.Error(), "later than the run") {
 		t.Errorf("only answers of the future: %v", err)
 	}
 }
