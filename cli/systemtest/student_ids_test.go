@@ -232,7 +232,7 @@ func TestStudentID_InAFilterIsHiddenFromViewers(t *testing.T) {
 	}
 	otherCase := "{column: skill_id, drop: [" + c.student + "]}"
 	broken := job(otherCase, c.school("ann,q1,"+strings.ToUpper(c.student)+",1,2024-03-01T09:01:00Z\n"))
-	o := c.run("job", "run", broken, "--set", "name=broken", "--set", "register.model=other", "--set", "course=other")
+	o := c.run("job", "run", broken, "--release", "--set", "name=broken", "--set", "register.model=other", "--set", "course=other")
 	if !strings.Contains(o.out+o.err, "but the rows have only") {
 		t.Fatalf("got %+v, want an error that quotes the value", o)
 	}
