@@ -77,6 +77,7 @@ test('the alert links to the questions of its model', async () => {
 
 test('only the rows that are shown are downloaded', async () => {
   const { total } = await read('items')
+  await page.goto('about:blank') // so that no request of the previous page matches
   const response = page.waitForResponse('**/v1/items?*')
   await show()
   expect((await (await response).json()).items).toHaveLength(10)
