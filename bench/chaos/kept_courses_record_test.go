@@ -27,7 +27,7 @@ model: {kind: dkt, embed: 8, hidden: 8}
 func TestStoredCourse_RecordsMissingLevels(t *testing.T) {
 	needProcesses(t)
 	if os.Getenv("COHORT_UPDATE") == "" {
-		t.Skip("runs only with COHORT_UPDATE=1")
+		t.Skip("writes to testdata, so it runs only with COHORT_UPDATE=1")
 	}
 	for _, release := range keptReleases {
 		if _, err := os.Stat(coursePath(release.level, "tar.gz")); err != nil && slices.Contains(keptCourseLevels, release.level) {

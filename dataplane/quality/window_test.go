@@ -78,7 +78,7 @@ func TestDrift_FalseAlarmRateOnGrowingLogIsAtMostOnePercent(t *testing.T) {
 			d := quality.Compare(accepted, p)
 			weeks++
 			if !strings.HasPrefix(d.Compared, "the 7 days to ") || d.Candidate.Students < 100 {
-				t.Fatalf("%+v", d)
+				t.Fatalf("week %d: comparison = %+v, want the last 7 days and at least 100 students", week, d)
 			}
 			if !r.OK || alarms(d) {
 				n++

@@ -41,7 +41,7 @@ func (c uploadCase) check(t *testing.T) {
 			t.Errorf("%s: error = %v, want %q", kind, err, c.wantError)
 		case c.wantError != "":
 		case err != nil:
-			t.Errorf("%s: %v", kind, err)
+			t.Errorf("%s: error = %v, want none", kind, err)
 		case c.wantEvents != 0 && r.Dataset.Events != c.wantEvents:
 			t.Errorf("%s: events = %d, want %d", kind, r.Dataset.Events, c.wantEvents)
 		}

@@ -50,7 +50,7 @@ func (f *File) checkNotUTF16(text *bufio.Reader) error {
 	if head[0] == 0 {
 		example = "utf-16be"
 	}
-	const reason = "a NUL byte: this is no text file, or it is UTF-16 without a byte-order mark"
+	const reason = "the file contains a NUL byte, so it is either not a text file or UTF-16 without a byte-order mark"
 	return f.encodingError(dataplane.InputError{File: f.Name, Text: reason}, example)
 }
 
