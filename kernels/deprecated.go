@@ -1,6 +1,0 @@
-package kernels
-
-// Dealer is the old name of Partitioner.
-//
-// Deprecated: use Partitioner.
-type Dealer = Partitioner
