@@ -29,7 +29,6 @@ type ModelKind struct {
 	CPUOnly bool // the kind cannot be trained on a GPU
 	// GPUOnRequest means that train.gpu: auto chooses the CPU, because a GPU is not known to be faster.
 	GPUOnRequest bool
-	GPULevel     int // the first feature level at which the kind can be trained on a GPU
 	// Contributions is the maximum number of terms that one answer adds to one gradient entry; 0 means 1.
 	Contributions int
 	// Multiples maps a key, such as model.hidden, to the number of which its values must be multiples. A search skips the

@@ -1,10 +1,8 @@
 package jobfile
 
-import "cohort/dataplane/featurelevel"
-
 // Repetition-aware knowledge tracing: LSTMs for the student, the skill and the item.
 var _ = DefineModel(ModelKind{
-	Name: ReKT, Items: true, Mastery: true, Contributions: 2, Rules: true, GPUOnRequest: true, GPULevel: featurelevel.ReKTOnGPUs,
+	Name: ReKT, Items: true, Mastery: true, Contributions: 2, Rules: true, GPUOnRequest: true,
 	Multiples: map[string]int{"model.hidden": rektUnitGroup},
 	Defaults: func(s *Spec) {
 		s.Model = ModelSpec{Kind: ReKT, Hidden: 32, Dropout: 0.3}

@@ -1,28 +1,18 @@
 package jobfile
 
-import (
-	"cmp"
-	"math"
-
-	"cohort/dataplane/featurelevel"
-)
+import "cmp"
 
 // A rule is a setting whose default has changed between releases. If a file omits the setting, it stays empty after
 // parsing, and an empty value selects the earlier default. Stored jobs and models therefore keep their results. A
-// coordinator writes the current default into each newly submitted job (see WithRulesOf).
+// coordinator writes the current default into each newly submitted job (see WithCurrentRules).
 type rule struct {
-	path     string
-	earlier  string
-	defaults []ruleDefault // newest first
-	field    func(s *Spec) *string
-	applies  func(s *Spec) bool
-}
-
-// ruleDefault is a value of a rule, and the feature level that made it the default.
-type ruleDefault struct {
-	level int
-	value string
-	suits func(s *Spec) bool // if not nil, the other jobs get the next older default
+	path    string
+	earlier string
+	later   []string // the other values, newest first
+	field   func(s *Spec) *string
+	applies func(s *Spec) bool
+	// suitsNewest reports whether a job gets the newest value by default. The other jobs get the next older value. It may be nil.
+	suitsNewest func(s *Spec) bool
 }
 
 // The values of model.forgetting.
@@ -54,18 +44,23 @@ func allRules() []rule {
 	hasRules := func(s *Spec) bool { return s.Model.Describe().Rules }
 	// A job that sets train.batch does not need train.batch_scaling.
 	hasBatchRule := func(s *Spec) bool { return hasRules(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
-	reliable := func(value string) []ruleDefault { return []ruleDefault{{featurelevel.ReliablePredictions, value, nil}} }
-	lengths := []ruleDefault{
-		{featurelevel.ScaledLength, LengthScaled, nil},
-		{featurelevel.AdaptiveLength, LengthAdaptive, nil},
-		{featurelevel.ReliablePredictions, LengthAuto, nil},
-	}
-	scalings := []ruleDefault{{featurelevel.LargerBatches, BatchScalingLarge, leavesRateAndBatchOpen}, {featurelevel.LargeBatches, BatchScalingAuto, nil}}
 	return []rule{
-		{"model.forgetting", ForgettingUnbounded, reliable(ForgettingBounded), func(s *Spec) *string { return &s.Model.Forgetting }, hasRules},
-		{"train.first_answers", FirstAnswersExcluded, reliable(FirstAnswersIncluded), func(s *Spec) *string { return &s.Train.FirstAnswers }, hasRules},
-		{"train.length", LengthFixed, lengths, func(s *Spec) *string { return &s.Train.Length }, hasLengthRule},
-		{"train.batch_scaling", BatchScalingFixed, scalings, func(s *Spec) *string { return &s.Train.BatchScaling }, hasBatchRule},
+		{
+			path: "model.forgetting", earlier: ForgettingUnbounded, later: []string{ForgettingBounded},
+			field: func(s *Spec) *string { return &s.Model.Forgetting }, applies: hasRules,
+		},
+		{
+			path: "train.first_answers", earlier: FirstAnswersExcluded, later: []string{FirstAnswersIncluded},
+			field: func(s *Spec) *string { return &s.Train.FirstAnswers }, applies: hasRules,
+		},
+		{
+			path: "train.length", earlier: LengthFixed, later: []string{LengthScaled, LengthAdaptive, LengthAuto},
+			field: func(s *Spec) *string { return &s.Train.Length }, applies: hasLengthRule,
+		},
+		{
+			path: "train.batch_scaling", earlier: BatchScalingFixed, later: []string{BatchScalingLarge, BatchScalingAuto},
+			field: func(s *Spec) *string { return &s.Train.BatchScaling }, applies: hasBatchRule, suitsNewest: leavesRateAndBatchOpen,
+		},
 	}
 }
 
@@ -77,22 +72,16 @@ func leavesRateAndBatchOpen(s *Spec) bool {
 	return s.Train.LR == 0 && !searchesRate && !searchesBatch
 }
 
-// WithRulesOf is like WithCurrentRules, but uses the defaults of the given feature level. It leaves a setting empty if
-// that level does not support it.
-func (s Spec) WithRulesOf(level int) Spec {
-	return s.withRules(func(r rule) string {
-		for _, d := range r.defaults {
-			if level >= d.level && (d.suits == nil || d.suits(&s)) {
-				return d.value
-			}
-		}
-		return ""
-	})
-}
-
 // WithCurrentRules returns a copy of s with this release's defaults for the omitted rules. Rules are the settings whose
 // default has changed between releases, such as model.forgetting.
-func (s Spec) WithCurrentRules() Spec { return s.WithRulesOf(math.MaxInt) }
+func (s Spec) WithCurrentRules() Spec {
+	return s.withRules(func(r rule) string {
+		if r.suitsNewest != nil && !r.suitsNewest(&s) {
+			return r.later[1]
+		}
+		return r.later[0]
+	})
+}
 
 // WithEarlierRules is like WithCurrentRules, but fills in the defaults of earlier releases. Use it to submit a stored
 // job file again and get the same weights.
@@ -125,11 +114,7 @@ func (d *decoder) checkRules(s *Spec) {
 		case !r.applies(s):
 			d.errorAt(r.path, "does not apply to this model; remove it, or set model.kind: %s", ReKT)
 		default:
-			var known []string
-			for _, d := range r.defaults {
-				known = append(known, d.value)
-			}
-			d.oneOf(r.path, value, append(known, r.earlier)...)
+			d.oneOf(r.path, value, append(r.later, r.earlier)...)
 		}
 	}
 	d.checkLength(s)

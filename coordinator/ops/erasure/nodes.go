@@ -15,8 +15,8 @@ import (
 type Workers interface {
 	// SetErased tells the workers the Raft index of the latest erasure, so that they empty their caches.
 	SetErased(through uint64)
-	// CacheErased returns the latest erasure for which a worker has reported an empty cache, and whether it can report that.
-	CacheErased(id string) (through uint64, canReport bool)
+	// CacheErased returns the latest erasure for which a worker has reported an empty cache.
+	CacheErased(id string) (through uint64)
 }
 
 const (
@@ -37,10 +37,10 @@ func (s *Service) uncleanCoordinators(v *state.View, through uint64) ([]string, 
 // waits for the absent workers, because they may never report.
 func (s *Service) uncleanWorkers(v *state.View, through uint64) (awaited, absent []string) {
 	for _, n := range v.Nodes(nil) {
-		reported, canReport := s.Workers.CacheErased(n.ID)
+		reported := s.Workers.CacheErased(n.ID)
 		switch {
 		case reported >= through || n.CreateIndex > through:
-		case canReport && n.Status != wire.NodeDown:
+		case n.Status != wire.NodeDown:
 			awaited = append(awaited, n.ID)
 		default:
 			absent = append(absent, n.ID)

@@ -16,15 +16,12 @@ type fixedMembers []string
 
 func (m fixedMembers) IDs() ([]string, error) { return m, nil }
 
-// workerCaches has the erasures that workers have reported. A worker without an entry runs an older release.
+// workerCaches has the erasures that workers have reported.
 type workerCaches map[string]uint64
 
 func (workerCaches) SetErased(uint64) {}
 
-func (w workerCaches) CacheErased(id string) (through uint64, canReport bool) {
-	through, canReport = w[id]
-	return through, canReport
-}
+func (w workerCaches) CacheErased(id string) (through uint64) { return w[id] }
 
 func (l *leader) addWorkers(ids ...string) {
 	for _, id := range ids {
@@ -43,7 +40,7 @@ func (l *leader) eraseStudent(student string) *wire.ForgottenStudent {
 func TestUncleanNodes_AreListedAndNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLeader(t, wire.FeatureLevel)
-		l.addWorkers("clean", "slow", "down", "old")
+		l.addWorkers("clean", "slow", "down")
 		l.apply(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "down", Status: wire.NodeDown})
 		ada := l.eraseStudent("ada")
 		l.addWorkers("new")
@@ -56,7 +53,7 @@ func TestUncleanNodes_AreListedAndNamed(t *testing.T) {
 		var remains wire.ErasureRemains
 		l.check(l.nameUncleanNodes(t.Context(), ada, &remains))
 		got := map[string][]string{"awaited": reply.Disks, "absent": reply.AbsentWorkers, "named": remains.UncleanNodes}
-		want := map[string][]string{"awaited": {"c2", "slow"}, "absent": {"down", "old"}, "named": {"c2", "slow", "down", "old"}}
+		want := map[string][]string{"awaited": {"c2", "slow"}, "absent": {"down"}, "named": {"c2", "slow", "down"}}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("nodes (-want +got):\n%s", diff)
 		}

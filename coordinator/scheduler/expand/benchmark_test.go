@@ -9,7 +9,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // productionFile has every key by which a job changes production, or uses more workers than train.workers.
@@ -37,7 +36,7 @@ func expandBenchmark(t *testing.T, q wire.BenchmarkRequest) (jobfile.Spec, []wir
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := expand.Submit(text, expand.Run{Level: featurelevel.Benchmarks})
+	s, err := expand.Submit(text, expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		t.Fatal(err)
 	}

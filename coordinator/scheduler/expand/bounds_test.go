@@ -19,7 +19,7 @@ func TestExpand_ResolvesRelativeTimeBoundsInValidateStage(t *testing.T) {
 		t.Fatal(err)
 	}
 	const weeks = 4 * 7 * 24 * 3600_000
-	run := expand.Run{At: weeks + 5}
+	run := expand.Run{At: weeks + 5, Level: wire.FeatureLevel}
 	made, err := expand.Stages(spec, run)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestExpand_DayWindowsStayContiguousAcrossDaylightSaving(t *testing.T) {
 	}
 	before, hours := int64(0), map[int64]int{}
 	for _, at := range line.Between(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli(), 100) {
-		stages, err := expand.Stages(spec, expand.Run{At: at, Backfill: true})
+		stages, err := expand.Stages(spec, expand.Run{At: at, Backfill: true, Level: wire.FeatureLevel})
 		if err != nil {
 			t.Fatal(err)
 		}

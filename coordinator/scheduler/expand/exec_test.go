@@ -30,7 +30,7 @@ func TestExpand_ExecStagesDependOnProducersOfTheirInputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := expand.Stages(spec, expand.Run{})
+	got, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,8 @@ func TestExpand_ExecStagesDependOnProducersOfTheirInputs(t *testing.T) {
 		t.Error(d)
 	}
 	spec.Stages[1].Timeout = "soon"
-	if _, err := expand.Stages(spec, expand.Run{}); err == nil || !strings.Contains(err.Error(), `stage up: timeout "soon"`) {
+	_, err = expand.Stages(spec, expand.Run{Level: wire.FeatureLevel})
+	if err == nil || !strings.Contains(err.Error(), `stage up: timeout "soon"`) {
 		t.Errorf("error %v", err)
 	}
 }

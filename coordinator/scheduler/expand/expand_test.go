@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func trainSpec() jobfile.Spec {
@@ -24,7 +25,7 @@ func trainSpec() jobfile.Spec {
 }
 
 func TestExpand_TrainJobHasFourStages(t *testing.T) {
-	stages, err := expand.Stages(trainSpec(), expand.Run{})
+	stages, err := expand.Stages(trainSpec(), expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +63,7 @@ func TestExpand_ShardsDependOnSplitIfModelHasExtraInputs(t *testing.T) {
 		for _, inputs := range [][]string{nil, {"difficulty"}} {
 			spec := trainSpec()
 			spec.Kind, spec.Model.Inputs = kind, inputs
-			stages, err := expand.Stages(spec, expand.Run{})
+			stages, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -83,7 +84,7 @@ func TestExpand_ShardsDependOnSplitIfModelHasExtraInputs(t *testing.T) {
 func TestExpand_SkipsImportForStoredDataset(t *testing.T) {
 	spec := trainSpec()
 	spec.Data.Events, spec.Split = "dataset:d", jobfile.SplitSpec{Test: 0.2, Valid: 0.2}
-	stages, err := expand.Stages(spec, expand.Run{})
+	stages, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,11 +92,11 @@ func TestExpand_SkipsImportForStoredDataset(t *testing.T) {
 		t.Errorf("stages %+v", stages)
 	}
 	spec.Split.File = "sha256:f"
-	if _, err := expand.Stages(spec, expand.Run{}); err == nil {
+	if _, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel}); err == nil {
 		t.Error("a fold file with a stored dataset was taken")
 	}
 	spec.Kind = "import"
-	if stages, err := expand.Stages(spec, expand.Run{}); err != nil || len(stages) != 1 {
+	if stages, err := expand.Stages(spec, expand.Run{Level: wire.FeatureLevel}); err != nil || len(stages) != 1 {
 		t.Errorf("import: %v, %v", stages, err)
 	}
 }
@@ -110,11 +111,12 @@ func TestExpand_RejectsInvalidGraphs(t *testing.T) {
 		"cycle":       {node("x"), node("a", "b"), node("b", "a")},
 		"empty":       {},
 	} {
-		if _, err := expand.Stages(jobfile.Spec{Kind: "graph", Stages: nodes}, expand.Run{}); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := expand.Stages(jobfile.Spec{Kind: "graph", Stages: nodes}, expand.Run{Level: wire.FeatureLevel})
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got error %v, want %q", err, want)
 		}
 	}
-	if _, err := expand.Stages(jobfile.Spec{Kind: "poem"}, expand.Run{}); err == nil {
+	if _, err := expand.Stages(jobfile.Spec{Kind: "poem"}, expand.Run{Level: wire.FeatureLevel}); err == nil {
 		t.Error("an unknown kind was taken")
 	}
 }
@@ -125,7 +127,7 @@ func TestExpand_ChoosesStageVersionsByFeatureLevel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for level := 1; level <= wire.FeatureLevel; level++ {
+	for level := featurelevel.Oldest; level <= wire.FeatureLevel; level++ {
 		stages, err := expand.Stages(spec, expand.Run{Level: level})
 		if err != nil {
 			t.Fatal(err)

@@ -144,7 +144,7 @@ func TestSubmit_ReplacesAScheduleReferenceThatHasNeverWorked(t *testing.T) {
 	task := c.Running()[0]
 	c.Must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token, Error: "no such secret", Cause: wire.CauseFatal})
 
-	run := expand.Run{State: c.Store.Read(), ScheduleMask: "env:WRONG", MaskReference: clusterKey}
+	run := expand.Run{State: c.Store.Read(), ScheduleMask: "env:WRONG", MaskReference: clusterKey, Level: wire.FeatureLevel}
 	if got := mustExpand(t, lakeFile("nightly", "id"), run).Spec.Mask.Key; got != clusterKey {
 		t.Errorf("mask.key = %q, want %q", got, clusterKey)
 	}

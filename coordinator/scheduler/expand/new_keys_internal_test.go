@@ -139,10 +139,10 @@ func TestNewKeys_NeedANewFeatureLevel(t *testing.T) {
 
 func TestFindUngatedKeys_ReportsOnlyKeysWithoutALevel(t *testing.T) {
 	_, released := readNumbered(t, releasedKeysFile, " ", 1)
-	asIfNew := []string{"source.lake.mode", "stages.retries", "train.clip"}
+	asIfNew := []string{"keep_history", "stages.retries", "train.clip"}
 	released = slices.DeleteFunc(released, func(key string) bool { return slices.Contains(asIfNew, key) })
 
-	got := findUngatedKeys(t, released, featurelevel.FullExports-1)
+	got := findUngatedKeys(t, released, featurelevel.SharedHistories-1)
 
 	want := asIfNew[1:]
 	if !slices.Equal(got, want) {

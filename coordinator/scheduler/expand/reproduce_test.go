@@ -23,7 +23,7 @@ func TestReproduce_RerunsStagesWithManifestSettingsAndNoCache(t *testing.T) {
 		Model: "dkt", Extraction: "positions", Window: 50, Spec: spec.Model, Train: spec.Train, Split: wire.Split{Test: 0.2, Valid: 0.2, Seed: 1},
 	}
 	m.Spec.Hidden, m.Train.LR, m.Train.Workers = 77, 0.5, jobfile.Workers{}
-	run := expand.Run{At: 5}
+	run := expand.Run{At: 5, Level: wire.FeatureLevel}
 	stages, err := expand.Reproduce(spec, run, m, "manifest")
 	if err != nil {
 		t.Fatal(err)

@@ -40,32 +40,3 @@ func findUnusedKeys(t jobfile.TrainSpec) map[string]json.RawMessage {
 	}
 	return unused
 }
-
-// hasConditionalKeys reports whether the job or one of its trials has a key that its optimizer or schedule does not use.
-func hasConditionalKeys(spec jobfile.Spec) bool {
-	if len(findUnusedKeys(spec.Train)) > 0 {
-		return true
-	}
-	space := spec.Tune.Space
-	t := spec.Train // becomes the trial with the most unused keys
-	t.WeightDecay = max(t.WeightDecay, largestValue(space["train.weight_decay"], 0))
-	t.MinLR = max(t.MinLR, largestValue(space["train.min_lr"], 0))
-	t.Cycle = int(largestValue(space["train.cycle"], t.Cycle))
-	t.CycleMult = int(largestValue(space["train.cycle_mult"], t.CycleMult))
-	t.Optimizer = chooseOtherThan("adamw", space["train.optimizer"], t.Optimizer)
-	t.Schedule = chooseOtherThan("cosine", space["train.schedule"], t.Schedule)
-	return len(findUnusedKeys(t)) > 0
-}
-
-// chooseOtherThan returns a value that trials get for a key, if possible not the avoided value. own is the job's value.
-func chooseOtherThan(avoided string, searched jobfile.TuneDomain, own string) string {
-	if len(searched.Values) == 0 {
-		return own
-	}
-	for _, value := range searched.Values {
-		if name, ok := value.(string); ok && name != avoided {
-			return name
-		}
-	}
-	return avoided
-}

@@ -1,14 +1,12 @@
 package expand_test
 
 import (
-	"strings"
 	"testing"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // conditionalSearch compares four combinations, of which only adamw with cosine uses all keys.
@@ -51,17 +49,14 @@ func TestRetrain_ParsesEveryWinnerOfAConditionalSearchThroughTwoErasures(t *test
 	}
 }
 
-func TestSubmit_NeedsTheUpgradeOnlyForConditionalKeys(t *testing.T) {
-	for keys, want := range map[string]bool{
-		"train: {weight_decay: 0.1}\ntune: {trials: 2, space: {train.optimizer: [adamw]}}":                                 true,
-		"train: {optimizer: adamw}\ntune: {trials: 2, space: {train.optimizer: [adamw, adam], train.weight_decay: [0.1]}}": true,
-		"train: {schedule: cosine, cycle: 2}\ntune: {trials: 2, space: {train.schedule: [cosine, constant]}}":              true,
-		"tune: {trials: 2, space: {train.optimizer: [adamw], train.weight_decay: [0.1]}}":                                  false,
-		"tune: {trials: 2, space: {train.schedule: [cosine, constant]}}":                                                   false,
+func TestSubmit_AcceptsKeysThatOnlySomeTrialsUse(t *testing.T) {
+	for _, keys := range []string{
+		"train: {weight_decay: 0.1}\ntune: {trials: 2, space: {train.optimizer: [adamw]}}",
+		"train: {optimizer: adamw}\ntune: {trials: 2, space: {train.optimizer: [adamw, adam], train.weight_decay: [0.1]}}",
+		"train: {schedule: cosine, cycle: 2}\ntune: {trials: 2, space: {train.schedule: [cosine, constant]}}",
 	} {
-		_, err := expand.Submit(schedulertest.ReKTFile+keys, expand.Run{Level: featurelevel.ConditionalKeys - 1})
-		if got := err != nil && strings.Contains(err.Error(), "upgrade"); got != want {
-			t.Errorf("%q: error = %v, want a demand for the upgrade: %t", keys, err, want)
+		if _, err := expand.Submit(schedulertest.ReKTFile+keys, expand.Run{Level: wire.FeatureLevel}); err != nil {
+			t.Errorf("%q: got %v, want no error", keys, err)
 		}
 	}
 }

@@ -24,7 +24,7 @@ type Leases struct {
 	expired    map[string]string    // session whose lease has expired, by node
 	gossipDead map[string]bool      // nodes that gossip has declared dead
 	usage      map[string]workerUsage
-	caches     map[string]*uint64 // the last wire.RenewRequest.Erased, by node; it stays true after a reset
+	caches     map[string]uint64 // the last wire.RenewRequest.Erased, by node; it stays true after a reset
 	// registrations has the recent changes of process, by node.
 	registrations map[string][]registration
 	checked       time.Time // time of the last call of extendAfterPause; zero after a reset
@@ -39,7 +39,7 @@ func newLeases(c *consensus.Node, s *state.Store, length time.Duration) *Leases 
 		expired:    map[string]string{},
 		gossipDead: map[string]bool{},
 		usage:      map[string]workerUsage{},
-		caches:     map[string]*uint64{},
+		caches:     map[string]uint64{},
 
 		registrations: map[string][]registration{},
 	}

@@ -16,7 +16,8 @@ import (
 func TestLeases_GossipExpiresOnlyWorkersThatTrainWithOthers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, index := state.New(), uint64(0)
+		s := newState(t)
+		index := s.Read().Index()
 		apply := func(n wire.Number, body any) {
 			t.Helper()
 			env, err := state.Envelope(n, body, "test", "")
@@ -80,12 +81,12 @@ func TestLeases_GossipExpiresOnlyWorkersThatTrainWithOthers(t *testing.T) {
 func TestLeases_DoNotExpireWhileLeaderIsPaused(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := state.New()
+		s := newState(t)
 		env, err := state.Envelope(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "a", Session: "a"}}, "test", "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.Apply(1, env)
+		s.Apply(s.Read().Index()+1, env)
 		l := newLeases(nil, s, 5*time.Second)
 		check := func() int {
 			l.extendAfterPause()

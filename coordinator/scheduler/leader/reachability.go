@@ -144,7 +144,7 @@ func (r *Reachability) checkPort(ctx context.Context, p workerPort, last probeRe
 	return probeResult{failures: last.failures + 1, err: err}
 }
 
-// errUnspecified is the result for an address such as [::]:7075, which workers of earlier releases can advertise.
+// errUnspecified is the result for an address such as [::]:7075, which a worker advertises if it does not know its own.
 // A connection to it would reach the leader's own machine.
 var errUnspecified = errors.New("the address does not identify a machine")
 

@@ -12,6 +12,20 @@ import (
 	"cohort/coordinator/wire"
 )
 
+// newState returns an empty state at the newest feature level.
+func newState(t *testing.T) *state.Store {
+	t.Helper()
+	s := state.New()
+	env, err := state.Envelope(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel}, "test", "")
+	if err == nil {
+		err = s.Apply(1, env).Err()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
 // openJobs submits jobs of a kind.
 func openJobs(t *testing.T, s *state.Store, kind string, count int) {
 	t.Helper()
@@ -30,7 +44,7 @@ func openJobs(t *testing.T, s *state.Store, kind string, count int) {
 
 func TestRest_NeedsManyReplicasAndNothingElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := state.New()
+		s := newState(t)
 		begin := func() rest { return newRest(s.Read(), s.Changed()) }
 		expect := func(when string, r rest, want bool) {
 			t.Helper()

@@ -9,20 +9,18 @@ func (l *Leases) SetErased(through uint64) { l.erased.Store(through) }
 func (l *Leases) recordCache(id string, r wire.RenewRequest) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if r.Erased != nil && *r.Erased > l.erased.Load() {
+	if r.Erased == nil {
+		return
+	}
+	if *r.Erased > l.erased.Load() {
 		return // the index belongs to the cluster that the worker served before a restore
 	}
-	l.caches[id] = r.Erased
+	l.caches[id] = *r.Erased
 }
 
-// CacheErased returns the latest erasure for which a worker is known to have emptied its cache. canReport is false for a worker
-// of an older release, which empties its cache without saying so.
-func (l *Leases) CacheErased(id string) (through uint64, canReport bool) {
+// CacheErased returns the latest erasure for which a worker is known to have emptied its cache.
+func (l *Leases) CacheErased(id string) (through uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	reported, hasRenewed := l.caches[id]
-	if reported == nil {
-		return 0, !hasRenewed
-	}
-	return *reported, true
+	return l.caches[id]
 }

@@ -9,25 +9,14 @@ import (
 
 func TestCacheErased_FollowsRenewals(t *testing.T) {
 	t.Parallel()
-	type report struct {
-		through   uint64
-		canReport bool
-	}
 	l := newLeases(nil, nil, time.Second)
 	l.SetErased(7)
 	l.recordCache("clean", wire.RenewRequest{Erased: new(uint64(7))})
 	l.recordCache("of another cluster", wire.RenewRequest{Erased: new(uint64(8))})
-	l.recordCache("older release", wire.RenewRequest{})
-	for id, want := range map[string]report{
-		"clean":              {through: 7, canReport: true},
-		"of another cluster": {canReport: true},
-		"not renewed yet":    {canReport: true},
-		"older release":      {},
-	} {
-		var got report
-		got.through, got.canReport = l.CacheErased(id)
-		if got != want {
-			t.Errorf("CacheErased(%q) = %+v, want %+v", id, got, want)
+	l.recordCache("without a report", wire.RenewRequest{})
+	for id, want := range map[string]uint64{"clean": 7, "of another cluster": 0, "not renewed yet": 0, "without a report": 0} {
+		if got := l.CacheErased(id); got != want {
+			t.Errorf("CacheErased(%q) = %d, want %d", id, got, want)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // newTeamCluster returns a cluster with three workers of one core each.
@@ -120,7 +119,7 @@ func TestDecide_NeverRecallsTheReaderOfASource(t *testing.T) {
 
 func TestDecide_PlacesBaselineBeforeTrainingGrows(t *testing.T) {
 	c := newTeamCluster(t)
-	c.Submit("j", 0, schedulertest.SubmitPipeline(t, featurelevel.Newest, "train: {workers: 3}\nfeatures: {skip: true}\n")...)
+	c.Submit("j", 0, schedulertest.SubmitPipeline(t, "train: {workers: 3}\nfeatures: {skip: true}\n")...)
 	for range []string{"extract", "validate", "shard"} {
 		c.Decide()
 		c.Finish()

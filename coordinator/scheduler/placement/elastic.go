@@ -157,7 +157,7 @@ func (p *planner) spreadCores(indices []int) {
 		for _, k := range indices {
 			granted := &p.batch[k].Granted
 			n, _ := p.v.Node(nil, p.batch[k].Node)
-			if p.grantsSpareCores(*granted) && p.spareCores(n) > 0 && granted.Cores < usableCores(n, *granted) {
+			if grantsSpareCores(*granted) && p.spareCores(n) > 0 && granted.Cores < usableCores(n, *granted) {
 				p.free[n.ID] = p.free[n.ID].Less(wire.Resources{Cores: 1})
 				granted.Cores++
 				grantedAny = true

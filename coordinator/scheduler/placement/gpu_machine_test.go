@@ -8,7 +8,6 @@ import (
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // onGPUs returns an elastic training stage with up to maxTasks tasks, each of which needs the given percentage of a
@@ -59,19 +58,14 @@ func TestGPUs_TasksTakeOnlyTheCoresThatTheyNeed(t *testing.T) {
 }
 
 func TestGPUs_CPUJobLeavesCoresForTheGPUs(t *testing.T) {
-	for level, want := range map[int]struct{ cpu, gpu int }{
-		featurelevel.Newest:            {cpu: 1, gpu: 8},
-		featurelevel.BorrowedCores - 1: {cpu: 12, gpu: 4},
-	} {
-		c := newClusterAtLevel(t, level)
-		c.GPUNode("a", 16, 4)
-		c.Submit("cpu", 0, elastic(1, 1))
-		c.Decide()
-		c.Submit("gpu", 0, onGPUs(4, 100))
-		c.Decide()
-		c.Expect(fmt.Sprint("cpu at level ", level), wire.Resources{Cores: want.cpu}, c.use("cpu"))
-		c.Expect(fmt.Sprint("gpu at level ", level), wire.Resources{Cores: want.gpu, GPUs: wire.GPUs{100, 100, 100, 100}}, c.use("gpu"))
-	}
+	c := newCluster(t)
+	c.GPUNode("a", 16, 4)
+	c.Submit("cpu", 0, elastic(1, 1))
+	c.Decide()
+	c.Submit("gpu", 0, onGPUs(4, 100))
+	c.Decide()
+	c.Expect("cpu", wire.Resources{Cores: 1}, c.use("cpu"))
+	c.Expect("gpu", wire.Resources{Cores: 8, GPUs: wire.GPUs{100, 100, 100, 100}}, c.use("gpu"))
 }
 
 func TestGPUs_FractionalTasksSpreadAcrossGPUs(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 )
 
 // Suspend returns the decision to suspend a worker on the evidence of other workers. It returns false if the state
-// would reject the command: below featurelevel.WorkerHealth, if the worker is already suspended, or if it is the last
-// usable worker and the evidence is a suspicion.
+// would reject the command: if the worker is already suspended, or if it is the last usable worker and the
+// evidence is a suspicion.
 func Suspend(v *state.View, node string, f wire.NodeFault) (scheduler.Decision, bool) {
 	n, ok := v.Node(nil, node)
 	if !ok || !v.CanSuspend(n, f.Evidence) {

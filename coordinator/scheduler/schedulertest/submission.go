@@ -6,13 +6,14 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // ReKTFile is the job file of a pipeline that trains ReKT.
 const ReKTFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
 
 // SubmitAsCLI submits a job file with its defaults written out, as the CLI does.
-func SubmitAsCLI(t *testing.T, file string, level int) expand.Submission {
+func SubmitAsCLI(t *testing.T, file string) expand.Submission {
 	t.Helper()
 	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
 	if err != nil {
@@ -22,7 +23,7 @@ func SubmitAsCLI(t *testing.T, file string, level int) expand.Submission {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := expand.Submit(text, expand.Run{Level: level})
+	s, err := expand.Submit(text, expand.Run{Level: featurelevel.Newest})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,7 @@ func SubmitAsCLI(t *testing.T, file string, level int) expand.Submission {
 }
 
 // SubmitPipeline returns the stages of a pipeline that has further keys.
-func SubmitPipeline(t *testing.T, level int, keys string) []wire.Stage {
+func SubmitPipeline(t *testing.T, keys string) []wire.Stage {
 	t.Helper()
-	return SubmitAsCLI(t, "name: p\nkind: pipeline\nsource: {kind: attempts}\nmodel: {kind: rekt}\n"+keys, level).Stages
+	return SubmitAsCLI(t, "name: p\nkind: pipeline\nsource: {kind: attempts}\nmodel: {kind: rekt}\n"+keys).Stages
 }

@@ -130,18 +130,12 @@ func Fit(tracks []Track, rule *Rule, target float64, threads int) (*wire.Mastery
 		target:  new(big.Rat).SetFloat64(target),
 		support: wire.MasterySupport{Students: int64(len(tracks))},
 	}
-	// The added verdicts may miss the target by 10 percentage points. A thresholdsOnly rule allows no such margin.
-	f.minAdded = f.target
-	if !rule.thresholdsOnly {
-		f.minAdded = new(big.Rat).Sub(f.target, big.NewRat(1, 10))
-	}
+	// The added verdicts may miss the target by 10 percentage points.
+	f.minAdded = new(big.Rat).Sub(f.target, big.NewRat(1, 10))
 
 	sparse := make([]bool, len(promise.From))
 	for row := range slices.Backward(promise.From) {
 		promise.From[row], sparse[row] = f.fitRow(row)
-	}
-	if rule.thresholdsOnly {
-		return promise, f.support
 	}
 	for row := 1; row < len(promise.From); row++ {
 		if sparse[row] { // too few students for this row; reuse the previous row's threshold, which needed even fewer answers
@@ -179,11 +173,8 @@ func LowerTarget(tracks []Track, rule *Rule, target float64, support wire.Master
 // so the caller must store the result there.
 func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 	thresholds := f.rule.thresholds.From
-	var current clusters
-	if !f.rule.thresholdsOnly {
-		// Start from the verdicts that long runs of correct answers earn without any threshold.
-		current = sumMastered(f.tracks, f.rule, f.threads).rows[row]
-	}
+	// Start from the verdicts that long runs of correct answers earn without any threshold.
+	current := sumMastered(f.tracks, f.rule, f.threads).rows[row]
 
 	sparse = true
 	for _, candidate := range slices.Backward(candidates[:]) {
@@ -209,8 +200,8 @@ func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 			continue // a lower candidate may include enough students
 		}
 		// The candidate has failed with enough students. Continue only if none was accepted yet and the row reaches the
-		// target, because a lower candidate adds answers that may confirm it. A thresholdsOnly rule always stops here.
-		if lowest > 0 || f.rule.thresholdsOnly || current.isBelow(f.target) {
+		// target, because a lower candidate adds answers that may confirm it.
+		if lowest > 0 || current.isBelow(f.target) {
 			return lowest, false
 		}
 	}

@@ -52,22 +52,27 @@ func repeatedTracks(answers string, p ...float32) []Track {
 func TestFit_FindsLowestThresholdThatReachesTarget(t *testing.T) {
 	t.Parallel()
 	// In these tracks, only the verdict after the third answer can be positive. Three more answers follow it.
-	third := func(p float32, next string) []Track { return repeatedTracks("001"+next, 0, 0, p, 0, 0, 0) }
+	third := func(p float32, next string) []Track { return repeatedTracks("111"+next, 0, 0, p, 0, 0, 0) }
+	kept := func(next string) []Track {
+		p := make([]float32, 3+len(next))
+		p[2] = .99
+		return repeatedTracks("111"+next, p...)
+	}
 	for name, c := range map[string]struct {
 		tracks []Track
 		want   []float64
 	}{
 		"a weak band ends the descent": {
-			slices.Concat(third(.4, "111"), third(.55, "111"), third(.72, "110"), third(.78, "111"), third(.96, "111")), []float64{0, .75, 0, 0},
+			slices.Concat(third(.4, "111"), third(.55, "111"), third(.72, "110"), third(.78, "111"), third(.96, "111")), []float64{0, .75, .75, .75},
 		},
 		"no band keeps the promise": {third(.99, "101"), []float64{0, 0, 0, 0}},
-		// P is high only after the first answer. The positive verdict persists through the correct answers, and is then
+		// P is high only after the third answer. The positive verdict persists through the correct answers, and is then
 		// followed by wrong answers.
-		"a kept yes counts":               {repeatedTracks("1111000", .99, 0, 0, 0, 0, 0, 0), []float64{0, 0, 0, 0}},
-		"a kept yes counts in later rows": {repeatedTracks("11111000", .99, 0, 0, 0, 0, 0, 0, 0), []float64{0, 0, 0, 0}},
-		"a kept yes holds":                {repeatedTracks("11111111", .99, 0, 0, 0, 0, 0, 0, 0), []float64{.95, 0, 0, 0}},
+		"a kept yes counts":               {kept("111000"), []float64{0, 0, 0, 0}},
+		"a kept yes counts in later rows": {kept("11111000"), []float64{0, 0, 0, 0}},
+		"a kept yes holds":                {kept("11111111"), []float64{0, .95, .95, .95}},
 	} {
-		promise, _ := Fit(c.tracks, ThresholdsOnly(), 0.85, 2)
+		promise, _ := Fit(c.tracks, NewRule(nil, nil), 0.85, 2)
 		if d := cmp.Diff(c.want, promise.From); d != "" {
 			t.Errorf("%s: %s", name, d)
 		}

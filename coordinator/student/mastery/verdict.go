@@ -70,7 +70,7 @@ func (v *Verdict) Add(rule *Rule, c Clock, a Answer, predict func(pause int64) f
 	if !v.holdsAt(c.previous) {
 		v.lasts = 0 // mastery had expired by the student's previous answer on any skill, so it cannot be extended
 	}
-	if !a.Correct && !rule.thresholdsOnly && !v.holdsAt(c.last) {
+	if !a.Correct && !v.holdsAt(c.last) {
 		v.lasts = 0 // the skill was due for review, and the review has failed
 	}
 
@@ -130,7 +130,7 @@ func (v *Verdict) hasEnoughVariety(rule *Rule, skill int64) bool {
 // threshold returns the P(correct) that the skill must reach after the last answer. It returns 0 if the skill cannot be
 // mastered at any P(correct).
 func (v *Verdict) threshold(rule *Rule, predict func(pause int64) float32) float64 {
-	if !rule.thresholdsOnly && !v.Sufficient() {
+	if !v.Sufficient() {
 		return 0
 	}
 	fitted := rule.thresholds.Threshold(v.Answers)

@@ -28,7 +28,7 @@ func DescribeLongRun(target float64) string {
 	return fmt.Sprintf("only a run of %d correct answers gives the status %q", LongRun(target), wire.StatusLearned)
 }
 
-// isCapped reports whether the sample had reached its size limit. Results below feature level 23 do not set Capped.
+// isCapped reports whether the sample had reached its size limit. Results stored below feature level 23 do not set Capped.
 func isCapped(s wire.MasterySupport) bool { return s.Capped || s.Students >= SampleStudents }
 
 // explainNoThreshold explains why no mastery threshold was fitted.
