@@ -18,8 +18,8 @@ var (
 	outputInJSON = regexp.MustCompile(`(exec: ` + jsonCharacter + `*?: ` + exitStatus + `): ` + jsonCharacter + `*`)
 )
 
-// CutConsoleOutput replaces the console output in a command's error with LogHint. Workers below feature level 26 end the error
-// with the last lines of standard error. The text is such an error, or a failure reason or an alert that quotes it.
+// CutConsoleOutput replaces the console output in a command's error with LogHint. An error that was stored below feature level 26
+// ends with the last lines of standard error. The text is such an error, or a failure reason or an alert that quotes it.
 func CutConsoleOutput(text string) string { return outputInText.ReplaceAllString(text, "${1}"+LogHint) }
 
 // cutConsoleOutputInJSON applies CutConsoleOutput to every string of a JSON document.

@@ -34,12 +34,6 @@ type cluster struct {
 
 func newCluster(t testing.TB) *cluster {
 	t.Helper()
-	return newClusterAt(t, wire.FeatureLevel)
-}
-
-// newClusterAt returns a cluster at a feature level.
-func newClusterAt(t testing.TB, level int) *cluster {
-	t.Helper()
 	c, applying := &cluster{t: t, resign: func() {}}, sync.Mutex{}
 	c.core = service.Core{
 		State: state.New(), Blobs: lake.NewMemory(), Log: slog.New(slog.DiscardHandler), Now: func() time.Time { return time.UnixMilli(c.clock.Add(1)) },
@@ -49,7 +43,7 @@ func newClusterAt(t testing.TB, level int) *cluster {
 			return c.core.State.Apply(c.core.State.Read().Index()+1, env), nil
 		},
 	}
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Resources: wire.Resources{Cores: 9}}})
 	c.restart()
 	t.Cleanup(func() { c.resign() })

@@ -470,7 +470,7 @@ func TestImport_SendsCredentialsOnlyToSourceServer(t *testing.T) {
 	}
 }
 
-func TestImport_NeedsOperatorAndFeatureLevel(t *testing.T) {
+func TestImport_NeedsOperator(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
 	m.onSource = func(http.ResponseWriter, *http.Request) bool {
@@ -481,11 +481,6 @@ func TestImport_NeedsOperatorAndFeatureLevel(t *testing.T) {
 	if _, err := m.try(t.Context()); err == nil || !strings.Contains(err.Error(), "operator") {
 		t.Errorf("got %v, want an error that names the role", err)
 	}
-	m.role, m.to = "operator", newClusterAt(t, wire.CmdImportModel.Level()-1)
-	if _, err := m.try(t.Context()); err == nil || !strings.Contains(err.Error(), "upgrade finish") {
-		t.Errorf("got %v, want an error that names the upgrade", err)
-	}
-	m.on(m.to, [][3]string{{"PUT" + artifactsCall + "/0/RUN/artifacts/a?import_owner=run/RUN", "", "400 upgrade finish"}})
 }
 
 func TestImport_RejectsInvalidRequests(t *testing.T) {

@@ -4,8 +4,6 @@ import (
 	"fmt"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/wire"
-	"cohort/dataplane/mask"
 )
 
 // findMissingMaskKeys adds each coordinator that cannot read the current dataset of a deployed model. Followers count too,
@@ -13,7 +11,7 @@ import (
 func findMissingMaskKeys(in Input, add func(string, problem)) {
 	for _, d := range in.View.Deployments(nil) {
 		for id, c := range in.Facts.Checkups {
-			if len(d.Routes) == 0 || c.Mask == nil || !in.View.LacksMaskKey(d.Model, knownMasksOf(c)) {
+			if len(d.Routes) == 0 || len(c.KnownMasks) == 0 || !in.View.LacksMaskKey(d.Model, c.KnownMasks) {
 				continue
 			}
 			add(jobfile.WhenMaskKey, problem{
@@ -24,18 +22,4 @@ func findMissingMaskKeys(in Input, add func(string, problem)) {
 			})
 		}
 	}
-}
-
-// knownMasksOf returns the fingerprints of the mask keys that a coordinator does not lack. c.Mask must not be nil.
-//
-// An older release reports no list. It reads histories only with its configured key, so it lacks the public key if it has
-// another key. Without a key it reads no histories, which is a problem only if a job sets a key.
-func knownMasksOf(c wire.Checkup) []string {
-	switch {
-	case len(c.KnownMasks) > 0:
-		return c.KnownMasks
-	case *c.Mask != "":
-		return []string{*c.Mask}
-	}
-	return mask.KnownFingerprints(nil)
 }

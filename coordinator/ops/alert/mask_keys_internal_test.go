@@ -27,16 +27,12 @@ func TestMaskKey_FiresOnlyIfTheCoordinatorLacksTheKey(t *testing.T) {
 		dataset string
 		want    bool
 	}{
-		"own key, public data":                {checkup: withKey, dataset: public},
-		"own key, own data":                   {checkup: withKey, dataset: "own"},
-		"own key, other data":                 {checkup: withKey, dataset: "other", want: true},
-		"no key, public data":                 {checkup: withoutKey, dataset: public},
-		"no key, secret data":                 {checkup: withoutKey, dataset: "other", want: true},
-		"older release, own key, public data": {checkup: wire.Checkup{Mask: new("own")}, dataset: public, want: true},
-		"older release, own key, own data":    {checkup: wire.Checkup{Mask: new("own")}, dataset: "own"},
-		"older release, no key, public data":  {checkup: wire.Checkup{Mask: new("")}, dataset: public},
-		"older release, no key, secret data":  {checkup: wire.Checkup{Mask: new("")}, dataset: "other", want: true},
-		"release that reports no key":         {dataset: "other"},
+		"own key, public data": {checkup: withKey, dataset: public},
+		"own key, own data":    {checkup: withKey, dataset: "own"},
+		"own key, other data":  {checkup: withKey, dataset: "other", want: true},
+		"no key, public data":  {checkup: withoutKey, dataset: public},
+		"no key, secret data":  {checkup: withoutKey, dataset: "other", want: true},
+		"no keys reported":     {dataset: "other"},
 	} {
 		in := Input{View: maskedView{fingerprint: c.dataset}}
 		in.Facts.Checkups = map[string]wire.Checkup{"c2": c.checkup}

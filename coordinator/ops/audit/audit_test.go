@@ -263,7 +263,7 @@ func TestRead_FiltersLinesByStudentID(t *testing.T) {
 		}
 	}
 	l.Key = func() []byte { return nil }
-	if _, err := l.Read(t.Context(), audit.Query{Student: "ann"}); err == nil || !strings.Contains(err.Error(), "upgrade finish") {
+	if _, err := l.Read(t.Context(), audit.Query{Student: "ann"}); err == nil || !strings.Contains(err.Error(), "is starting") {
 		t.Errorf("without a key: %v", err)
 	}
 }

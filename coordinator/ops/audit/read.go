@@ -126,7 +126,7 @@ const pageBytes = 256 << 20
 
 // errNoKey returns the error for a query by student when the cluster has no HMAC key yet.
 func errNoKey() error {
-	return &wire.Error{Code: wire.CodeConflict, Message: "the audit trail does not record students until the cluster has feature level 7: run \"cohort operator upgrade finish\""}
+	return &wire.Error{Code: wire.CodeConflict, Message: "students cannot be searched while the cluster is starting: try again shortly"}
 }
 
 // Read returns a page of the trail. It skips lines that are not valid JSON; Verify reports them.

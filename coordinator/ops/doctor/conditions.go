@@ -8,11 +8,8 @@ import (
 )
 
 // checkConditions returns a warning for each alert condition that holds, and one for the conditions that no rule watches. err is
-// the error of the request that listed them. Coordinators of older releases lack the route.
+// the error of the request that listed them.
 func checkConditions(conditions []wire.AlertCondition, err error) []Finding {
-	if isMissingRoute(err) {
-		return nil
-	}
 	if err != nil {
 		return []Finding{{"alerts", "warn", fmt.Sprintf("not checked, because the conditions cannot be listed: %v", err)}}
 	}

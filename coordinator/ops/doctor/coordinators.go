@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -26,8 +25,7 @@ type checkup struct {
 	skew time.Duration // lower bound on the coordinator's clock skew; see skewOf
 }
 
-// checkUpCoordinators queries all coordinators concurrently. It omits coordinators of older releases that lack the
-// checkup route.
+// checkUpCoordinators queries all coordinators concurrently.
 func checkUpCoordinators(ctx context.Context, api *client.Client, all []wire.Coordinator) []checkup {
 	found := make([]checkup, len(all))
 	var calls sync.WaitGroup
@@ -43,7 +41,7 @@ func checkUpCoordinators(ctx context.Context, api *client.Client, all []wire.Coo
 		})
 	}
 	calls.Wait()
-	return slices.DeleteFunc(found, func(u checkup) bool { return isMissingRoute(u.err) })
+	return found
 }
 
 // skewOf returns a lower bound on the skew of a remote clock. The first argument is a reading of that clock, taken

@@ -71,12 +71,6 @@ func findStall(all []checkup) error {
 	return nil
 }
 
-// isMissingRoute reports whether a request failed because a coordinator of an older release lacks its route.
-func isMissingRoute(err error) bool {
-	reply, ok := errors.AsType[*wire.Error](err)
-	return ok && reply.Code == wire.CodeNotFound
-}
-
 // Summarize returns a warning that lists the faults. If there are none, it returns an "ok" finding with the
 // second argument as its detail.
 func Summarize(check, fine string, faults []string) Finding {

@@ -7,7 +7,6 @@ import (
 
 	"cohort/coordinator/ops/retention"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // Two students are erased each day, one of them during the weekly run.
@@ -118,15 +117,13 @@ func TestDeadline_KeepsSharedWeightsUntilTheLastCutoff(t *testing.T) {
 	}
 }
 
-func TestDeadline_IsRestoredOnlyAtItsFeatureLevel(t *testing.T) {
+func TestDeadline_OfRestoredErasureIsKept(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[int]int64{featurelevel.RoutineErasure - 1: 0, featurelevel.RoutineErasure: 7} {
-		l := newLeader(t, level)
-		l.Deadline = oneDay
-		restored := []wire.ForgottenStudent{{ID: "record", Salt: []byte("salt"), Deadline: 7}}
-		l.apply(wire.CmdForgetStudents, l.commandOf(l.State.Read(), nil, restored))
-		if got := l.State.Read().ForgottenStudents(nil)[0].Deadline; got != want {
-			t.Errorf("level %d: deadline = %d, want %d", level, got, want)
-		}
+	l := newLeader(t, wire.FeatureLevel)
+	l.Deadline = oneDay
+	restored := []wire.ForgottenStudent{{ID: "record", Salt: []byte("salt"), Deadline: 7}}
+	l.apply(wire.CmdForgetStudents, l.commandOf(l.State.Read(), nil, restored))
+	if got := l.State.Read().ForgottenStudents(nil)[0].Deadline; got != 7 {
+		t.Errorf("deadline = %d, want 7", got)
 	}
 }

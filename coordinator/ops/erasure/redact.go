@@ -29,9 +29,6 @@ func (f *finder) startRedacting() {
 // redactAll redacts the students' IDs in the text fields of records and in blobs that contain file names. It runs last,
 // because a blob that only needs redaction does not taint the outputs computed from it.
 func (f *finder) redactAll(ctx context.Context, jobs []*wire.Job) error {
-	if f.redactor == nil {
-		return nil
-	}
 	read := map[string]bool{}
 	for _, j := range jobs {
 		if err := f.redactJob(ctx, j, read); err != nil {
@@ -201,5 +198,5 @@ func (f *finder) noteManifests(ctx context.Context) error {
 // namesStudent reports whether a stage's result has a file name that contains an erased student's ID, or that was
 // already redacted.
 func (f *finder) namesStudent(s *wire.Stage) bool {
-	return f.redactor != nil && bytes.Contains(privacy.RedactResult(f.redactor.names, s.Result), []byte(mask.Redacted))
+	return bytes.Contains(privacy.RedactResult(f.redactor.names, s.Result), []byte(mask.Redacted))
 }

@@ -2,6 +2,7 @@ package joblogs
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"sync"
@@ -94,7 +95,7 @@ func readTexts(t *testing.T, n *Node, job string) (texts []string) {
 
 func TestEraseLogLines_DeletesLinesThatMayNameStudents(t *testing.T) {
 	t.Parallel()
-	n := newErasedNode(t, featurelevel.CompleteErasure)
+	n := newErasedNode(t, wire.FeatureLevel)
 	poll.UntilNoError(t, "the erasure", func() error { return n.EraseLogLines(t.Context(), n.State.Read()) })
 	appendLines(t, n, "j/validate/0", "late")
 	appendLines(t, n, "j/exec/0", "out | late")
@@ -110,28 +111,32 @@ func TestEraseLogLines_DeletesLinesThatMayNameStudents(t *testing.T) {
 
 func TestEraseLogLines_FollowerWaitsForLeader(t *testing.T) {
 	t.Parallel()
-	n := newErasedNode(t, featurelevel.CompleteErasure)
+	n := newErasedNode(t, wire.FeatureLevel)
 	n.Leads = func() bool { return false }
 	if err := n.EraseLogLines(t.Context(), n.State.Read()); err == nil {
 		t.Error("error = nil, want an error until the leader has replaced the stream")
 	}
 }
 
+// Old releases did not replace the stream at an erasure.
 func TestFollowErasures_ReplacesStreamAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	n := newErasedNode(t, featurelevel.CompleteErasure-1)
-	poll.UntilNoError(t, "the erasure", func() error { return n.EraseLogLines(t.Context(), n.State.Read()) })
-	want := []string{"imported file=grace.csv", "9 rows", "  left out: grace.png"}
+	err := n.EraseLogLines(t.Context(), n.State.Read())
+	if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeNoLeader {
+		t.Errorf("error before the upgrade = %v, want the code %v", err, wire.CodeNoLeader)
+	}
+	want := []string{"out | grace", "imported file=grace.csv", "9 rows", "  left out: grace.png"}
 	if diff := cmp.Diff(want, readTexts(t, n, "j")); diff != "" {
 		t.Errorf("log before the upgrade (-want +got):\n%s", diff)
 	}
 
-	applyCommand(t, n.State, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.CompleteErasure})
+	applyCommand(t, n.State, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	var running sync.WaitGroup
 	defer running.Wait()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	running.Go(func() { n.followErasures(ctx) })
-	want = []string{stream.ErasedLine, "9 rows"}
+	want = []string{stream.ErasedLine, stream.ErasedLine, "9 rows"}
 	poll.Until(t, "the replacement", func() bool { return slices.Equal(readTexts(t, n, "j"), want) })
 }

@@ -11,7 +11,7 @@ type Answer struct {
 	wire.StepAttempt
 	dataplane.Moment // Time is in Unix microseconds
 
-	ID       string         // the attempt's ID; empty in training data, and in an index with rowLayout
+	ID       string         // the attempt's ID; empty in training data
 	Skills   wire.SkillList // empty unless the answer has several skills
 	Options  uint8          // see wire.AttemptRequest
 	FirstTry bool           // see wire.AttemptRequest

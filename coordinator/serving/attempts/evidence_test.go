@@ -16,8 +16,7 @@ func listedAttempt(id string, skills ...string) wire.Attempt {
 }
 
 func TestRecord_KeepsCombinedNameFromBeforeUpgrade(t *testing.T) {
-	c := newCluster(t, "")
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.StudentProgress - 1})
+	c := newClusterAt(t, "", featurelevel.StudentProgress-1)
 	sent := listedAttempt("1", "b", "a")
 	want := wire.Attempt{ID: "1", Skill: "a+b", Time: may2026}
 	send := func(when string, corrects bool) {
@@ -39,7 +38,6 @@ func TestRecord_KeepsCombinedNameFromBeforeUpgrade(t *testing.T) {
 
 func TestScope_GivesListedAnswerTheSkillOfTraining(t *testing.T) {
 	c := newCluster(t, "")
-	c.raise()
 	_, err := c.Record(t.Context(), NewScope("other", wire.CourseSettings{}), "ann", []wire.Attempt{listedAttempt("1", "9", "10")})
 	check(t, err)
 	cases := map[string]struct {

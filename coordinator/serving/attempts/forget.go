@@ -17,7 +17,7 @@ func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err e
 	if err := l.updateIndex(ctx, v); err != nil {
 		return nil, err
 	}
-	if err := l.index.maskWith(key); err != nil {
+	if err := l.useMaskKey(ctx, key); err != nil {
 		return nil, err
 	}
 	return l.index.seqsOf(mask)

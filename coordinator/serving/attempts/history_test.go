@@ -6,12 +6,11 @@ import (
 	"testing"
 )
 
-// newChunkedCluster returns a cluster whose index uses chunkLayout. The student "ann" has the even Seqs from 2 to
+// newChunkedCluster returns a cluster whose index is a file. The student "ann" has the even Seqs from 2 to
 // 2*sealed.
 func newChunkedCluster(t *testing.T, sealed int) *cluster {
 	t.Helper()
 	c := newCluster(t, t.TempDir())
-	c.raise()
 	c.putKey()
 	for k := range sealed {
 		c.record("bob", fmt.Sprint(k), true)

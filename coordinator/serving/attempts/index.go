@@ -46,8 +46,8 @@ type index interface {
 	// rebuild.
 	lostCount() (uint64, error)
 	setLostCount(n uint64) error
-	// format identifies the index's format. It is the key for masking student IDs if the index uses chunkLayout, and
-	// nil otherwise.
+	// format identifies the index's format. It is the audit key with which a file masks student IDs. It is nil in
+	// memory, and for a file that was created before the cluster had that key.
 	format() []byte
 	// begin returns an empty index in the given format, which can later replace this index through swap. suffix is
 	// appended to the name of its temporary file. The caller must close the new index.
@@ -77,10 +77,11 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the index directory: %w", err)
 	}
-	path, err := chooseIndexFile(dir, keys != nil)
-	if err != nil {
+	name := indexName(keys != nil)
+	if err := removeOtherIndexFiles(dir, name); err != nil {
 		return nil, err
 	}
+	path := filepath.Join(dir, name)
 	opened, err := openFileIndex(path, keys, nil)
 	if err == nil {
 		return opened, nil
@@ -92,52 +93,35 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err := os.Remove(path); err != nil {
 		return nil, fmt.Errorf("remove a corrupt index: %w", err)
 	}
-	return openFileIndex(filepath.Join(dir, indexName(keys != nil, false)), keys, nil) // a nil format selects rowLayout
+	return openFileIndex(path, keys, nil)
 }
 
 // indexName returns the name of the index file. The name includes the format version, so a release that does not know
 // the format builds its own index.
-func indexName(encrypted, chunked bool) string {
-	switch {
-	case encrypted && chunked:
+func indexName(encrypted bool) string {
+	if encrypted {
 		return "attempts-encrypted-4.db"
-	case encrypted:
-		return "attempts-encrypted-3.db"
-	case chunked:
-		return "attempts-5.db"
 	}
-	return "attempts-4.db"
+	return "attempts-5.db"
 }
 
-// chooseIndexFile returns the path of the index, and removes all other index files. If files of both layouts exist, it
-// keeps the rowLayout file, because the previous release may have erased students since the other file was written.
-func chooseIndexFile(dir string, encrypted bool) (string, error) {
-	exists := func(name string) bool {
-		_, err := os.Stat(filepath.Join(dir, name))
-		return err == nil
-	}
-	rowFile := indexName(encrypted, false)
-	chunkFile := indexName(encrypted, true)
-	chosen := rowFile
-	if !exists(rowFile) && exists(chunkFile) {
-		chosen = chunkFile
-	}
-
+// removeOtherIndexFiles removes temporary index files and the files of other formats, because erasures would miss them.
+func removeOtherIndexFiles(dir, kept string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil {
-		return "", fmt.Errorf("list the index directory: %w", err)
+		return fmt.Errorf("list the index directory: %w", err)
 	}
 	for _, file := range files {
 		name := file.Name()
 		isIndexFile := strings.HasPrefix(name, "attempts") && strings.Contains(name, ".db")
-		if !isIndexFile || name == chosen {
+		if !isIndexFile || name == kept {
 			continue
 		}
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
-			return "", fmt.Errorf("remove an outdated attempt index: %w", err)
+			return fmt.Errorf("remove an outdated attempt index: %w", err)
 		}
 	}
-	return filepath.Join(dir, chosen), nil
+	return nil
 }
 
 // missingAttemptsError returns the error for attempts that should be in the index and are not.

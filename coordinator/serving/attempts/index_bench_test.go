@@ -27,18 +27,17 @@ func cpuTime(f func()) time.Duration {
 // BenchmarkIndex produces the figures in DESIGN.md. Run it with -benchtime 1x.
 func BenchmarkIndex(b *testing.B) {
 	for _, size := range []int{200_000, 1_000_000, 2_000_000, 10_000_000} {
-		b.Run(fmt.Sprint(size, "/rows"), func(b *testing.B) { measureIndex(b, size, nil, nil) })
-		b.Run(fmt.Sprint(size, "/chunks"), func(b *testing.B) { measureIndex(b, size, nil, testKey) })
-		b.Run(fmt.Sprint(size, "/encrypted"), func(b *testing.B) { measureIndex(b, size, atresttest.NewKeyring(b), testKey) })
+		b.Run(fmt.Sprint(size, "/chunks"), func(b *testing.B) { measureIndex(b, size, nil) })
+		b.Run(fmt.Sprint(size, "/encrypted"), func(b *testing.B) { measureIndex(b, size, atresttest.NewKeyring(b)) })
 	}
 }
 
 // measureIndex builds an index with 20 attempts per student. It adds the last segments one by one, as a running cluster does.
-func measureIndex(b *testing.B, size int, keys *atrest.Keyring, format []byte) {
+func measureIndex(b *testing.B, size int, keys *atrest.Keyring) {
 	b.Helper()
 	const live, samples = 10 * segmentLength, 2000
 	dir, r, students := b.TempDir(), rand.New(rand.NewPCG(1, 2)), size/20
-	x, added := openFormat(b, dir, keys, format), 0
+	x, added := openFormat(b, dir, keys, testKey), 0
 	report := func(spent time.Duration, count int, unit string) {
 		b.ReportMetric(float64(spent.Microseconds())/float64(count), unit)
 	}
@@ -60,7 +59,7 @@ func measureIndex(b *testing.B, size int, keys *atrest.Keyring, format []byte) {
 	}
 	addUpTo(size-live, batchLength, "µs/built")
 	addUpTo(size, segmentLength, "µs/sealed")
-	info, err := os.Stat(filepath.Join(dir, indexName(keys != nil, format != nil)))
+	info, err := os.Stat(filepath.Join(dir, indexName(keys != nil)))
 	check(b, err)
 	b.ReportMetric(float64(info.Size())/float64(size), "B/attempt")
 	blobs := lake.NewMemory()
@@ -76,7 +75,5 @@ func measureIndex(b *testing.B, size int, keys *atrest.Keyring, format []byte) {
 		_, _, err := x.students(access.MaskStudent(testKey, student), 100)
 		return err
 	})
-	if format != nil {
-		repeat(1, "µs/erasure", func(student string) error { return x.forget(format, [][]byte{access.MaskStudent(format, student)}) })
-	}
+	repeat(1, "µs/erasure", func(student string) error { return x.forget(testKey, [][]byte{access.MaskStudent(testKey, student)}) })
 }

@@ -13,11 +13,13 @@ import (
 	"cohort/coordinator/cluster/boltsum"
 )
 
-// chunkLayout is the index file's layout from feature level featurelevel.Scale on. It stores each student's entries in
-// chunks, keyed by the student's masked ID (mask). See DESIGN.md.
+// chunkLayout is the index file's layout. It stores each student's entries in chunks, keyed by the student's masked ID (mask).
+// See DESIGN.md.
 type chunkLayout struct {
 	cipher *indexCipher
 	key    []byte // key for the student masks
+	// isProvisional is true if key is random, because the cluster had no audit key when the file was created.
+	isProvisional bool
 }
 
 // The buckets of chunkLayout. In an encrypted file, the chunks are encrypted, but the fingerprints are not.
@@ -95,7 +97,7 @@ func (x *chunkLayout) openFull(tx *boltsum.Snapshot, c *chunkCursor, mask []byte
 	return x.openChunk(c, key, value[fingerprintsSize:])
 }
 
-// last implements layoutReader. It decodes the student's newest chunk, and returns that chunk's entries in end.newest.
+// last decodes the student's newest chunk, and returns that chunk's entries in end.newest. seq is the Seq of the last entry.
 func (x *chunkLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
 	var c chunkCursor
 	mask := access.MaskStudent(x.key, student)
@@ -269,7 +271,7 @@ func (x *chunkLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, 
 
 // maskWith returns errOtherMaskKey unless the layout already uses the given key. The masks are this layout's database
 // keys, so another key requires a rebuild.
-func (x *chunkLayout) maskWith(_ *boltsum.Guard, key []byte) error {
+func (x *chunkLayout) maskWith(key []byte) error {
 	if !bytes.Equal(key, x.key) {
 		return errOtherMaskKey
 	}

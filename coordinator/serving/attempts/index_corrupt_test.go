@@ -103,7 +103,6 @@ func TestFileIndex_NeverReturnsCorruptDataAfterBitFlip(t *testing.T) {
 func newCorruptCluster(t *testing.T) (c *cluster, history []wire.StepAttempt) {
 	t.Helper()
 	c = newCluster(t, t.TempDir())
-	c.raise()
 	c.putKey()
 	c.record("bob-bob", "0", true)
 	for k := range 3 {
@@ -152,7 +151,7 @@ func TestOpenIndex_DiscardsAFileWithABadBlock(t *testing.T) {
 	x, err := openIndex(dir, nil)
 	check(t, err)
 	check(t, errors.Join(x.add(randomAttempts(rand.New(rand.NewPCG(1, 0)), 1, 20, 2)), x.close()))
-	badblocktest.Break(t, filepath.Join(dir, indexName(false, false)), 2)
+	badblocktest.Break(t, filepath.Join(dir, indexName(false)), 2)
 	x, err = openIndex(dir, nil)
 	check(t, err)
 	through, err := x.through()

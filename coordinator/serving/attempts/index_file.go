@@ -2,6 +2,7 @@ package attempts
 
 import (
 	"bytes"
+	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -21,38 +22,14 @@ import (
 // cut does not corrupt the file.
 type fileIndex struct {
 	keys *atrest.Keyring
+	path string
 
-	// Holding either lock is enough to read path, db, guard and layout, because swap holds both locks to change them.
+	// Holding either lock is enough to read db, guard and layout, because swap holds both locks to change them.
 	writing   sync.Mutex
 	replacing sync.RWMutex
-	path      string
 	db        *bolt.DB
 	guard     *boltsum.Guard // runs all transactions, so that every page is verified when it is read
-	layout    layout
-}
-
-// layout arranges the attempts in the buckets of a file. Its methods behave like those of index, except where noted.
-type layout interface {
-	layoutReader
-	// add stores a non-empty list of attempts, and advances the Seq stored under keyThrough. The first attempt must
-	// directly follow that Seq.
-	add(db *boltsum.Guard, attempts []wire.Attempt) error
-	maskWith(db *boltsum.Guard, key []byte) error
-	students(tx *boltsum.Snapshot, after []byte, limit int) ([]maskedStudent, error)
-	// idOf returns "" if no student has the mask.
-	idOf(tx *boltsum.Snapshot, mask []byte) (string, error)
-	seqsOf(tx *boltsum.Snapshot, mask []byte) ([]uint64, error)
-}
-
-// layoutReader reads the entries of one student.
-type layoutReader interface {
-	// seqOf returns 0 if no attempt has the key.
-	seqOf(tx *boltsum.Snapshot, student, key string) (uint64, error)
-	// last returns the count and summary of the student's entries, and the Seq of the last entry. It may return 0 for
-	// seq if the layout never stores entries beyond the Seq under keyThrough.
-	last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error)
-	position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error)
-	window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(*entry)) error
+	layout    *chunkLayout
 }
 
 // studentEnd is the number of a student's entries and the progress after the last entry.
@@ -63,12 +40,13 @@ type studentEnd struct {
 	newest []entry
 }
 
-// bucketMeta and its keys are common to all layouts.
+// bucketMeta and its keys describe the whole file.
 const (
-	bucketMeta = "meta"
-	keyThrough = "through" // Seq up to which the file has all attempts
-	keyCipher  = "key"     // secret of the indexCipher, encrypted
-	keyMask    = "mask"    // mask key, encrypted by the indexCipher
+	bucketMeta     = "meta"
+	keyThrough     = "through"     // Seq up to which the file has all attempts
+	keyCipher      = "key"         // secret of the indexCipher, encrypted
+	keyMask        = "mask"        // mask key, encrypted by the indexCipher
+	keyProvisional = "provisional" // present if the mask key is provisional; see chunkLayout
 )
 
 // growthStep is how many bytes the file grows by at a time.
@@ -122,19 +100,14 @@ func markCorruption(err error, causes ...error) error {
 	return err
 }
 
-// initialize sets f.layout and f.guard. It gives a new file the given format. If the file uses chunkLayout, it also
-// brings bucketSummaries up to date.
+// initialize sets f.layout and f.guard. It gives a new file the given format. It also brings bucketSummaries up to date.
 func (f *fileIndex) initialize(format []byte) error {
 	err := boltsum.Update(f.db, func(tx *boltsum.Tx) (err error) {
 		f.layout, err = openLayout(tx, f.keys, format)
 		if err != nil {
 			return err
 		}
-		chunks, ok := f.layout.(*chunkLayout)
-		if !ok {
-			return nil
-		}
-		if err := chunks.restoreSummaries(tx); err != nil {
+		if err := f.layout.restoreSummaries(tx); err != nil {
 			return err
 		}
 		return markSummarized(tx)
@@ -147,7 +120,7 @@ func (f *fileIndex) initialize(format []byte) error {
 }
 
 // openLayout returns the layout of a file. It initializes a new file in the given format.
-func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (layout, error) {
+func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (*chunkLayout, error) {
 	meta, err := tx.CreateBucketIfNotExists([]byte(bucketMeta))
 	if err != nil {
 		return nil, err
@@ -160,21 +133,29 @@ func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (layout, er
 		}
 	}
 
+	if tx.Bucket([]byte(bucketHeads)) == nil {
+		return createLayout(tx, cipher, format)
+	}
 	metaKey := []byte(keyMask)
-	switch {
-	case tx.Bucket([]byte(bucketHeads)) != nil: // an existing file with chunks
-		maskKey, err := cipher.open(metaKey, meta.Get(metaKey))
-		return &chunkLayout{cipher: cipher, key: bytes.Clone(maskKey)}, err
-	case format != nil: // a new file with chunks, whose format is its mask key
-		if err := tx.Put(bucketMeta, metaKey, cipher.seal(metaKey, format)); err != nil {
+	maskKey, err := cipher.open(metaKey, meta.Get(metaKey))
+	return &chunkLayout{cipher: cipher, key: bytes.Clone(maskKey), isProvisional: meta.Get([]byte(keyProvisional)) != nil}, err
+}
+
+// createLayout initializes a new file. Without a format it chooses a random mask key, so that the masks in an encrypted
+// file never reveal students.
+func createLayout(tx *boltsum.Tx, cipher *indexCipher, format []byte) (*chunkLayout, error) {
+	x := &chunkLayout{cipher: cipher, key: format, isProvisional: format == nil}
+	if x.isProvisional {
+		x.key = []byte(rand.Text())
+		if err := tx.Put(bucketMeta, []byte(keyProvisional), []byte{1}); err != nil {
 			return nil, err
 		}
-		err := createBuckets(tx.Tx, bucketHeads, bucketChunks)
-		return &chunkLayout{cipher: cipher, key: format}, err
-	default: // a new or existing file with rows
-		err := createBuckets(tx.Tx, bucketIDs, bucketAttempts, bucketStudents)
-		return &rowLayout{cipher: cipher}, err
 	}
+	metaKey := []byte(keyMask)
+	if err := tx.Put(bucketMeta, metaKey, cipher.seal(metaKey, x.key)); err != nil {
+		return nil, err
+	}
+	return x, createBuckets(tx.Tx, bucketHeads, bucketChunks)
 }
 
 func (f *fileIndex) view(read func(*boltsum.Snapshot) error) error {
@@ -300,7 +281,7 @@ func (f *fileIndex) window(student string, from, to uint64, visit func(*entry)) 
 func (f *fileIndex) maskWith(key []byte) error {
 	f.replacing.RLock()
 	defer f.replacing.RUnlock()
-	return explainCorruption(f.layout.maskWith(f.guard, key))
+	return f.layout.maskWith(key)
 }
 
 func (f *fileIndex) students(after []byte, limit int) (found []maskedStudent, through uint64, err error) {
@@ -337,10 +318,10 @@ func (f *fileIndex) seqsOf(mask []byte) (seqs []uint64, err error) {
 func (f *fileIndex) format() []byte {
 	f.replacing.RLock()
 	defer f.replacing.RUnlock()
-	if chunks, ok := f.layout.(*chunkLayout); ok {
-		return chunks.key
+	if f.layout.isProvisional {
+		return nil
 	}
-	return nil
+	return f.layout.key
 }
 
 func (f *fileIndex) close() error {

@@ -25,11 +25,8 @@ func updateWithSummaries(db *boltsum.Guard, write func(*boltsum.Tx) error) error
 	})
 }
 
-// markSummarized records under keySummarized that bucketSummaries is up to date, if the file has that bucket.
+// markSummarized records under keySummarized that bucketSummaries is up to date.
 func markSummarized(tx *boltsum.Tx) error {
-	if tx.Bucket([]byte(bucketSummaries)) == nil {
-		return nil
-	}
 	return tx.Put(bucketMeta, []byte(keySummarized), encodeNumber(uint64(tx.ID())))
 }
 

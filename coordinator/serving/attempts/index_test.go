@@ -31,25 +31,6 @@ func indexed(seq uint64, student string) wire.Attempt {
 	return a
 }
 
-// hasRows reports whether an index has the rowLayout.
-func hasRows(x index) bool {
-	file, ok := x.(*fileIndex)
-	if !ok {
-		return false
-	}
-	_, ok = file.layout.(*rowLayout)
-	return ok
-}
-
-// storedIn returns the fields of an entry that an index stores.
-func storedIn(x index, e entry) entry {
-	if hasRows(x) {
-		e.ID = ""
-		e.marks = 0
-	}
-	return e
-}
-
 // may2026 is a time at which students answer, in Unix microseconds.
 const may2026 = 1_777_600_000_000_000
 
@@ -88,7 +69,7 @@ func TestIndex_AllImplementationsReturnSameResults(t *testing.T) {
 				var steps []entry
 				p := progress{}
 				for k, a := range want[s] {
-					steps = append(steps, storedIn(x, entryOf(&a, p)))
+					steps = append(steps, entryOf(&a, p))
 					p = steps[k].progress
 					seq, ok, err := x.seqOf(s, a.ID)
 					place, err2 := x.position(s, a.Seq)
@@ -127,6 +108,12 @@ type cluster struct {
 
 func newCluster(t *testing.T, dir string) *cluster {
 	t.Helper()
+	return newClusterAt(t, dir, wire.FeatureLevel)
+}
+
+// newClusterAt returns a cluster at a feature level. A test can apply the commands of an old release, and then call raise.
+func newClusterAt(t *testing.T, dir string, level int) *cluster {
+	t.Helper()
 	c := &cluster{t: t, last: 10}
 	var err error
 	c.Log, err = Open(Config{
@@ -136,6 +123,7 @@ func newCluster(t *testing.T, dir string) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { c.commitRequests(ctx) })
@@ -178,7 +166,7 @@ func (c *cluster) record(student, id string, right bool) (steps []wire.StepAttem
 // An index that is lost or corrupt, or that belongs to another log, is rebuilt from the segments.
 func TestLog_RebuildsMissingOrForeignIndex(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, indexName(false, false)), make([]byte, 1<<15), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, indexName(false)), make([]byte, 1<<15), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := newCluster(t, dir)

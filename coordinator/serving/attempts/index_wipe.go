@@ -15,15 +15,14 @@ import (
 )
 
 // forget deletes students, and then overwrites every page that is not in use. It can be repeated after a crash. It
-// returns errOtherMaskKey unless the file uses chunkLayout with the given key.
+// returns errOtherMaskKey unless the file uses the given key.
 func (f *fileIndex) forget(key []byte, masks [][]byte) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
-	chunks, ok := f.layout.(*chunkLayout)
-	if !ok || !bytes.Equal(key, chunks.key) {
-		return errOtherMaskKey
+	if err := f.layout.maskWith(key); err != nil {
+		return err
 	}
-	if err := f.update(func(tx *boltsum.Tx) error { return chunks.remove(tx, masks) }); err != nil {
+	if err := f.update(func(tx *boltsum.Tx) error { return f.layout.remove(tx, masks) }); err != nil {
 		return err
 	}
 	f.replacing.Lock()   // waits for the readers that may still see the freed pages

@@ -16,7 +16,6 @@ import (
 func TestWriteOff_KeepsCorrectionsOfLostAttempts(t *testing.T) {
 	for _, dir := range []string{"", t.TempDir()} {
 		c := newCluster(t, dir)
-		c.raise()
 		must := func(err error) {
 			t.Helper()
 			if err != nil {
@@ -73,7 +72,6 @@ func TestWriteOff_KeepsCorrectionsOfLostAttempts(t *testing.T) {
 func TestForgetInIndex_RebuildsStaleIndex(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, t.TempDir())
-	c.raise()
 	c.putKey()
 	for _, student := range []string{"12.0", "bob"} {
 		c.apply(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{{ID: "1", Student: student, Skill: "s"}}})

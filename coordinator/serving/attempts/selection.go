@@ -19,9 +19,8 @@ type selection struct {
 	// history.selecting.
 	order *timeOrder
 
-	ids      idHashes // of each examined entry, including the entries outside the scope
-	lacksIDs bool     // the index has not stored the ID of an examined entry; see ErrNoIDs
-	lastSeq  uint64   // Seq of the last examined entry
+	ids     idHashes // of each examined entry, including the entries outside the scope
+	lastSeq uint64   // Seq of the last examined entry
 }
 
 // scanned returns the number of examined entries.
@@ -29,7 +28,7 @@ func (s *selection) scanned() uint64 { return s.ids.count() }
 
 // rulesOut reports whether it is certain that none of the student's first count entries has the given ID.
 func (s *selection) rulesOut(id string, count uint64) bool {
-	return !s.lacksIDs && count <= s.scanned() && !s.ids.mayContain(id, 0, count)
+	return count <= s.scanned() && !s.ids.mayContain(id, 0, count)
 }
 
 // bytes returns the approximate memory usage.
@@ -50,7 +49,6 @@ type run struct{ position, rank uint64 }
 func (s *selection) add(scope *Scope, e *entry) {
 	position := s.scanned()
 	s.ids = s.ids.with(e.ID)
-	s.lacksIDs = s.lacksIDs || e.ID == ""
 	s.lastSeq = e.Seq
 	if !scope.includesEntry(e) {
 		return

@@ -48,12 +48,12 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 	v := l.State.Read()
 	key := v.AuditKey()
 	if key == nil {
-		return r, apiError(wire.CodeConflict, "students cannot be listed until all coordinators run this release: check their releases with \"cohort node coordinators\"")
+		return r, apiError(wire.CodeConflict, "students cannot be listed while the cluster is starting: try again shortly")
 	}
 	if err := l.updateForRequest(ctx, v); err != nil {
 		return r, err
 	}
-	if err := l.index.maskWith(key); err != nil {
+	if err := l.useMaskKey(ctx, key); err != nil {
 		return r, err
 	}
 

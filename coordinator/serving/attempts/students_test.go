@@ -97,7 +97,6 @@ func TestStudents_RejectsInvalidPageCursor(t *testing.T) {
 // A history has the times of both sealed and unsealed answers, and From and End point just past its last answer.
 func TestHistoryOf_ReturnsSealedAndUnsealedAnswersWithTimes(t *testing.T) {
 	c := newCluster(t, t.TempDir())
-	c.raise()
 	c.putKey()
 	var want []Answer
 	for k := range 6 {

@@ -236,6 +236,11 @@ func (f *fake) step(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	f.seen[q.Student] = true
+	if q.Recall > 0 { // the fake caches no predictions
+		w.WriteHeader(http.StatusConflict)
+		_ = json.NewEncoder(w).Encode(wire.StepReply{Need: (q.From - q.Recall) / fakeWindow * fakeWindow})
+		return
+	}
 	window := f.windows[q.Student]
 	if at, ok := f.at[q.Student]; !ok || at != q.From {
 		if window = nil; q.From%fakeWindow != 0 {

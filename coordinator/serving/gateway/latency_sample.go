@@ -229,7 +229,7 @@ func sendRepetition(ctx context.Context, send sendRequest) (queued time.Duration
 	if response.status != http.StatusOK {
 		return 0, fmt.Errorf("a replica responded with status %d", response.status)
 	}
-	micros, _ := strconv.ParseInt(response.header.Get(scoring.HeaderQueueTime), 10, 64) // 0 if the replica runs an older release
+	micros, _ := strconv.ParseInt(response.header.Get(scoring.HeaderQueueTime), 10, 64) // 0 if the request did not ask for it
 	return time.Duration(micros) * time.Microsecond, nil
 }
 

@@ -2,12 +2,12 @@ package gateway
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"math"
 	"net/http"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -137,19 +137,17 @@ func TestLiveStats_CountErrorsForFailedVersionAfterFailover(t *testing.T) {
 	}
 }
 
-// removeFromIndex deletes a student's attempt from an index file.
-func removeFromIndex(t *testing.T, path, student string, place uint64) {
+// removeFullChunks deletes all but the newest attempts from an index file.
+func removeFullChunks(t *testing.T, path string) {
 	t.Helper()
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
-		b, key := tx.Bucket([]byte("attempts")), binary.BigEndian.AppendUint64([]byte(student+"\x00"), place)
-		if b.Get(key) == nil {
-			t.Errorf("%s has no attempt at %d", student, place)
-		}
-		return b.Delete(key)
+		deleteErr := tx.DeleteBucket([]byte("chunks"))
+		_, createErr := tx.CreateBucket([]byte("chunks"))
+		return errors.Join(deleteErr, createErr)
 	})
 	if err = errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
@@ -161,17 +159,17 @@ func TestGateway_DoesNotPenalizeReplicaForIndexError(t *testing.T) {
 	dir := t.TempDir()
 	o := newFakeCluster(t, dir)
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t), newFake(t)}))
-	for k := range fakeWindow + 2 {
-		o.attempt("ann", string(rune('a'+k)), "s1", true)
+	for k := range 33 { // the index has a full chunk, and one attempt in the newest chunk
+		o.attempt("ann", strconv.Itoa(k), "s1", true)
 	}
 	if err := errors.Join(o.Attempts.Seal(t.Context()), o.Attempts.Close()); err != nil {
 		t.Fatal(err)
 	}
-	removeFromIndex(t, filepath.Join(dir, "attempts-4.db"), "ann", fakeWindow)
+	removeFullChunks(t, filepath.Join(dir, "attempts-5.db"))
 	o.open(o.State, o.Attempts.Blobs, dir)
 	before := o.Live("m")[1].Requests
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t), newFake(t)})) // new replicas have no cached state
-	status, r := o.attempt("ann", "z", "s1", true)
+	status, r := o.attempt("ann", "32", "s1", true)                         // the newest chunk suffices to recognize this retry
 	if s := o.Live("m")[1]; status != http.StatusAccepted || !strings.Contains(r.Why, "the attempt index is missing some") || s.Errors != 0 || s.Requests != before {
 		t.Errorf("%d %q, %+v", status, r.Why, s)
 	}

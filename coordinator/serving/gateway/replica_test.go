@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"sync"
 	"testing"
 
@@ -78,16 +77,13 @@ func storeModel(t *testing.T, blobs lake.Blobs, s kernels.Shape) wire.Stage {
 	return wire.Stage{Name: "serve", Inputs: map[string]string{"manifest": manifest, "weights": m.Weights}, Settings: must(json.Marshal(settings))}
 }
 
-// replicaKind selects which protocol features a realReplica supports.
+// replicaKind selects how a realReplica behaves.
 type replicaKind int
 
 const (
 	current replicaKind = iota
-	// earlier simulates a replica of an older release, which lacks the fields "recall", "skip", "masteries", "omit_p",
-	// "omit_next" and "has", and responds on a single line.
-	earlier
-	// forgetful simulates the same older release without a cache, so it computes every response from the answers that
-	// it is sent.
+	// forgetful simulates a replica without a cache, which computes every response from the answers that it is sent. It
+	// also ignores the fields that only shorten a response.
 	forgetful
 )
 
@@ -135,20 +131,17 @@ func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.R
 	if before != nil {
 		before()
 	}
-	if r.kind != current {
-		q.Recall, q.Masteries, q.OmitP, q.OmitNext = 0, nil, false, false
-		q.Skip = 0
-	}
 	if r.kind == forgetful {
+		q.Masteries = nil
+		q.OmitP = false
+		q.OmitNext = false
+		q.Skip = 0
 		q.Student = fmt.Sprint(rand.Uint64())
 	}
 	req.Body = io.NopCloser(bytes.NewReader(must(json.Marshal(q))))
 	reply := httptest.NewRecorder()
 	to.ServeHTTP(reply, req)
 	text := reply.Body.String()
-	if r.kind != current {
-		text = strings.NewReplacer("\n", "", `"has":`, `"ignored":`).Replace(text)
-	}
 	r.mu.Lock()
 	r.bytes = len(text)
 	r.mu.Unlock()

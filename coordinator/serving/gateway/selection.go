@@ -67,9 +67,8 @@ func (s selection) has(field string) bool { return s.Fields == nil || slices.Con
 
 // stepQuery returns the replica query for this selection.
 //
-// If skills are selected, each is sent as a question, because replicas of every release support questions. The query
-// then omits the fields p and next, which narrowSkills derives from the predictions for the questions. A replica of an
-// older release also returns unselected fields; selection.narrow removes them.
+// If skills are selected, each is sent as a question. The query then omits the fields p and next, which narrowSkills
+// derives from the predictions for the questions.
 func (s selection) stepQuery() stepQuery {
 	hasSkills := len(s.Skills) > 0
 	q := stepQuery{

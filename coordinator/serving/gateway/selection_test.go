@@ -88,34 +88,30 @@ func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
 		{Fields: []string{}},
 	}
 	for name, shape := range realShapes() {
-		for _, kind := range []replicaKind{current, earlier} {
-			l := newLearner(t)
-			l.use(newRealReplica(t, shape, kind))
-			if kind == current { // random answers rarely make a student stuck
-				l.getStuck("12")
-				l.getStuck("14")
-			}
-			l.give(selectionAnswers - 1 - l.given)
-			last := l.drawAttempts(1, 0)
-			after := decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts", last))
-			full := decodeAs[wire.StudentView](l.view(""))
-			student := advice.NewCourse(nil, nil).NewStudent()
-			for _, a := range slices.Backward(decodeAs[wire.StudentView](l.want200(http.MethodGet, "?limit=100", "")).History) {
-				student.Add(&progress.Answer{Question: wire.Question{Skill: a.Skill, Item: a.Item}, Correct: a.Correct, Moment: dataplane.Moment{Time: a.Time}})
-			}
-			for _, s := range selections {
-				query := s.Query().Encode()
-				check := func(route string, want, got wire.StudentView) {
-					if diff := cmp.Diff(selectFrom(want, s, student), got, cmpopts.EquateEmpty()); diff != "" {
-						t.Errorf("%s, replica kind %d, %s?%s (-want +got):\n%s", name, kind, route, query, diff)
-					}
+		l := newLearner(t)
+		l.use(newRealReplica(t, shape, current))
+		l.getStuck("12") // random answers rarely make a student stuck
+		l.getStuck("14")
+		l.give(selectionAnswers - 1 - l.given)
+		last := l.drawAttempts(1, 0)
+		after := decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts", last))
+		full := decodeAs[wire.StudentView](l.view(""))
+		student := advice.NewCourse(nil, nil).NewStudent()
+		for _, a := range slices.Backward(decodeAs[wire.StudentView](l.want200(http.MethodGet, "?limit=100", "")).History) {
+			student.Add(&progress.Answer{Question: wire.Question{Skill: a.Skill, Item: a.Item}, Correct: a.Correct, Moment: dataplane.Moment{Time: a.Time}})
+		}
+		for _, s := range selections {
+			query := s.Query().Encode()
+			check := func(route string, want, got wire.StudentView) {
+				if diff := cmp.Diff(selectFrom(want, s, student), got, cmpopts.EquateEmpty()); diff != "" {
+					t.Errorf("%s, %s?%s (-want +got):\n%s", name, route, query, diff)
 				}
-				check("view", full, decodeAs[wire.StudentView](l.view("&"+query)))
-				check("attempts", after, decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts?"+query, last)))
-				_, text, _ := l.send("/v1/students/standing?at="+future+"&"+query, `{"students":["ann"]}`)
-				if got, want := decodeAs[wire.StandingsReply](text).Students[0].P, selectFrom(full, s, student).P; !maps.Equal(got, want) {
-					t.Errorf("%s, standing?%s: p is %v, want %v", name, query, got, want)
-				}
+			}
+			check("view", full, decodeAs[wire.StudentView](l.view("&"+query)))
+			check("attempts", after, decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts?"+query, last)))
+			_, text, _ := l.send("/v1/students/standing?at="+future+"&"+query, `{"students":["ann"]}`)
+			if got, want := decodeAs[wire.StandingsReply](text).Students[0].P, selectFrom(full, s, student).P; !maps.Equal(got, want) {
+				t.Errorf("%s, standing?%s: p is %v, want %v", name, query, got, want)
 			}
 		}
 	}

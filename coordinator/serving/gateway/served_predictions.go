@@ -61,7 +61,7 @@ func (s *servedPredictions) hashInputs(model string, version int, seen *timeline
 }
 
 // keep stores the uncorrected predictions for the attempts that a request added. It skips the attempts for which the
-// response has none; a replica of an older release returns none at all.
+// response has none.
 func (s *servedPredictions) keep(response *modelResponse) {
 	for _, seq := range response.timeline.FreshSeqs() {
 		inputs, position, err := s.hashInputs(response.model.Name, response.model.Version, response.timeline, seq)

@@ -27,7 +27,6 @@ func (g *Gateway) requestStep(
 	}
 
 	for range maxStepTries {
-		recall := from - min(from, begin) // the answers from begin onwards that are not sent
 		response, err := g.sendStep(ctx, r, seen, from, begin, query)
 		if err != nil {
 			return response, err
@@ -54,11 +53,8 @@ func (g *Gateway) requestStep(
 		if err := checkStepReply(&reply, len(query.questions), seen.end()); err != nil {
 			return nil, err
 		}
-		if reply.Recalled == recall {
-			response.decoded = &modelResponse{stepReply: reply, timeline: seen, from: from - recall + reply.Skipped}
-			return response, nil
-		}
-		from = begin // the replica runs an older release that cannot return cached predictions, so send the answers
+		response.decoded = &modelResponse{stepReply: reply, timeline: seen, from: min(from, begin) + reply.Skipped}
+		return response, nil
 	}
 	return nil, errNeedsMore
 }
@@ -81,7 +77,7 @@ func resendPosition(reply *stepReply, begin, sentFrom uint64) (uint64, error) {
 // checkStepReply returns an error unless a reply predicts the given number of questions, at the given position.
 func checkStepReply(reply *stepReply, questions int, position uint64) error {
 	if len(reply.Asked) != questions {
-		return errors.New("a replica runs an older release that cannot predict specific questions: finish the upgrade")
+		return fmt.Errorf("a replica predicted %d questions instead of %d", len(reply.Asked), questions)
 	}
 	if reply.Position != position {
 		return fmt.Errorf("a replica responded for position %d in the student's history instead of position %d", reply.Position, position)

@@ -70,12 +70,12 @@ func (l *learner) next(needs string) string {
 		"items":[{"item":"q1","skill":"1"},{"item":"q2","skill":"2"},{"item":"q13","skill":"3"},{"item":"never","skill":"21"}]}`)
 }
 
-// Responses do not depend on what a replica has cached or on which release it runs.
-func TestStep_ResponsesDoNotDependOnReplicaCacheOrRelease(t *testing.T) {
+// Responses do not depend on what a replica has cached.
+func TestStep_ResponsesDoNotDependOnReplicaCache(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l, reference := newLearner(t), newRealReplica(t, shape, forgetful)
-			keeping := []*realReplica{newRealReplica(t, shape, current), newRealReplica(t, shape, current), newRealReplica(t, shape, earlier)}
+			keeping := []*realReplica{newRealReplica(t, shape, current), newRealReplica(t, shape, current)}
 			compare := func(what string, ask func() string) {
 				t.Helper()
 				l.use(keeping[l.draw.IntN(len(keeping))])

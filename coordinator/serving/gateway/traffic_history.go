@@ -41,7 +41,6 @@ type modelTraffic struct {
 	deployedAt time.Time                         // when the model was last seen in the routing table
 	routes     []wire.Route
 	moves      []wire.TrafficMove
-	uncounted  map[string]time.Time // when each gateway of an older release last reported requests
 }
 
 // intervalAt returns the number of the interval that contains a time, counted from the Unix epoch.
@@ -73,7 +72,7 @@ func (h *trafficHistory) followDeployments(now time.Time, deployed map[string]*m
 	maps.DeleteFunc(h.byModel, func(_ string, m *modelTraffic) bool { return now.Sub(m.deployedAt) > time.Hour })
 	for name := range deployed {
 		if h.byModel[name] == nil {
-			h.byModel[name] = &modelTraffic{uncounted: map[string]time.Time{}}
+			h.byModel[name] = &modelTraffic{}
 		}
 	}
 	for name, traffic := range h.byModel {
@@ -91,7 +90,6 @@ func (h *trafficHistory) followDeployments(now time.Time, deployed map[string]*m
 }
 
 func (m *modelTraffic) dropBefore(start time.Time) {
-	maps.DeleteFunc(m.uncounted, func(_ string, at time.Time) bool { return at.Before(start) })
 	m.moves = slices.DeleteFunc(m.moves, func(move wire.TrafficMove) bool { return move.Time < start.UnixMilli() })
 	m.moves = slices.Delete(m.moves, 0, max(0, len(m.moves)-maxTrafficMoves))
 }
@@ -102,7 +100,6 @@ func (h *trafficHistory) addReport(now time.Time, received wire.GatewayReport) {
 	defer h.mu.Unlock()
 	recent := received.Traffic
 	if recent == nil {
-		h.markUncounted(now, received)
 		return
 	}
 	counted := h.cursors[received.Gateway].through
@@ -116,15 +113,6 @@ func (h *trafficHistory) addReport(now time.Time, received wire.GatewayReport) {
 		isRecent := age >= settleSeconds && age < windowSeconds
 		if traffic != nil && isRecent && second.At > counted {
 			traffic.addSecond(intervalAt(now.Add(-time.Duration(age)*time.Second)), second)
-		}
-	}
-}
-
-// markUncounted notes the models that a gateway of an older release has served. The caller must hold h.mu.
-func (h *trafficHistory) markUncounted(now time.Time, received wire.GatewayReport) {
-	for name := range received.Models {
-		if traffic := h.byModel[name]; traffic != nil {
-			traffic.uncounted[received.Gateway] = now
 		}
 	}
 }
@@ -161,7 +149,6 @@ func (h *trafficHistory) lastHour(now time.Time, name string) wire.TrafficHistor
 	first := max(h.first, intervalAt(now)-trafficPoints+1)
 	hour.Since = intervalStart(first)
 	hour.Moves = append(hour.Moves, traffic.moves...)
-	hour.Uncounted = slices.Sorted(maps.Keys(traffic.uncounted))
 	for interval := first; interval < intervalAt(now.Add(-trafficDelay)); interval++ {
 		point := traffic.points[interval%trafficPoints]
 		if point.Time != intervalStart(interval) {

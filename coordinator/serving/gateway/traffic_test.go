@@ -137,14 +137,9 @@ func TestTrafficHistory_KeepsOneHour(t *testing.T) {
 		leader := newTrafficNode("c1", true)
 		leader.countRequest("m", 1, time.Now(), false)
 		leader.splitTraffic(90, 10)
-		oldReport := wire.GatewayReport{Gateway: "old", Models: map[string]map[int]wire.LiveWindow{"m": {1: {Requests: 5}}}}
-		leader.traffic.addReport(time.Now(), oldReport)
 		leader.passSeconds(59 * 60)
 		if got := leader.totalRequests(); got != 1 {
 			t.Errorf("requests after 59 minutes = %d, want 1", got)
-		}
-		if diff := cmp.Diff([]string{"old"}, leader.lastHour().Uncounted); diff != "" {
-			t.Errorf("uncounted coordinators (-want +got):\n%s", diff)
 		}
 
 		leader.passSeconds(125)
@@ -157,9 +152,6 @@ func TestTrafficHistory_KeepsOneHour(t *testing.T) {
 		}
 		if len(hour.Moves) != 0 {
 			t.Errorf("moves = %v, want none", hour.Moves)
-		}
-		if len(hour.Uncounted) != 0 {
-			t.Errorf("uncounted coordinators = %v, want none", hour.Uncounted)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -85,9 +84,6 @@ func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, 
 	response, positions, err := g.askVersion(ctx, name, version, seen, seqs, query)
 	if err != nil {
 		return nil, err
-	}
-	if !response.Uncorrected {
-		return nil, errors.New("a replica runs an older release that cannot return uncorrected predictions: finish the upgrade")
 	}
 
 	predictions := make([]attempts.Prediction, len(positions))

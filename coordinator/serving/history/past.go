@@ -1,7 +1,6 @@
 package history
 
 import (
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -96,17 +95,13 @@ func eventOf(a *attempts.Answer) dataplane.Event {
 	return dataplane.Event{Skill: a.Skill, Item: a.Item, Correct: a.Correct, Elapsed: a.Elapsed, Time: a.Time, Together: a.Together}
 }
 
-// join joins the dataset's answers with all attempts. It joins by time if log.JoinsByIdentity is false, or if the index does
-// not have the attempts' IDs.
+// join joins the dataset's answers with all attempts. It joins by time if log.JoinsByIdentity is false.
 func (p *Past) join(log *attempts.Recorded) (result cachedJoin, err error) {
 	if len(p.export.Rows) == 0 {
 		return cachedJoin{Joined: &Joined{}, disorder: log.Disorder, maxEnd: log.End, bytes: bytesPerPast}, nil
 	}
 	if log.JoinsByIdentity {
-		result, err = p.joinByIdentity(log)
-		if !errors.Is(err, attempts.ErrNoIDs) {
-			return result, err
-		}
+		return p.joinByIdentity(log)
 	}
 	result.Joined, err = p.joinByTime(log)
 	return result, err

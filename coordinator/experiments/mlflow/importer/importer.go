@@ -104,7 +104,7 @@ func (im *Importer) nameInCohort(name string) string {
 func (im *Importer) checkCluster(ctx context.Context) error {
 	_, err := im.readStamps(ctx, "")
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeNotFound {
-		return errors.New(`the server at --addr does not support imports: check that it is a cohort cluster, or upgrade it and run "cohort operator upgrade finish"`)
+		return errors.New("the server at --addr does not support imports: check that it is a cohort cluster")
 	}
 	return err
 }

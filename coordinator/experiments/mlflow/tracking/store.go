@@ -108,7 +108,6 @@ type Change struct {
 	DeleteFiles      *string         `json:"delete_files,omitempty"` // the path of a file or directory
 	Purge            *Purge          `json:"purge,omitempty"`
 
-	// The following four fields require feature level 21.
 	Import       *Import     `json:"import,omitempty"`
 	ImportPoints *Origin     `json:"import_points,omitempty"`
 	ImportFile   *ImportFile `json:"import_file,omitempty"`

@@ -15,7 +15,7 @@ type sanitizer struct{ Receiver }
 
 func (s sanitizer) Send(ctx context.Context, n alert.Notice) error {
 	a := &n.Alert
-	a.Text = privacy.CutConsoleOutput(a.Text) // the previous release may have stored the alert
+	a.Text = privacy.CutConsoleOutput(a.Text) // an old release may have stored the alert
 	for _, text := range []*string{&a.Rule, &a.Text, &a.By, &a.Note} {
 		*text = sanitizeText(*text)
 	}
