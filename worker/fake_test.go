@@ -265,7 +265,7 @@ func (c *cluster) Deployment(context.Context, string, uint64, time.Duration) (wi
 }
 
 func (c *cluster) ForgottenIfChanged(context.Context, string) (wire.ForgottenReply, error) {
-	return wire.ForgottenReply{}, nil
+	return wire.ForgottenReply{Digest: "nobody"}, nil
 }
 
 func (c *cluster) SealAttempts(_ context.Context, _ uint64) ([]wire.AttemptSegment, error) {

@@ -10,7 +10,7 @@ import (
 // ErasedStudents caches the set of erased students. It is safe for concurrent use.
 type ErasedStudents struct {
 	lock   chan struct{} // held during a request, so that concurrent tasks download a changed list once; guards the fields below
-	digest string        // empty if the set must not be reused
+	digest string        // empty before the first response
 	set    *wire.ForgottenSet
 }
 
@@ -30,7 +30,7 @@ func (e *ErasedStudents) loadCurrent(ctx context.Context, api Coordinator) (*wir
 	if err != nil {
 		return nil, err
 	}
-	if r.Digest == "" || r.Digest != e.digest { // older releases send no digest
+	if r.Digest != e.digest {
 		e.digest = r.Digest
 		e.set = wire.NewForgottenSet(r.Students)
 	}

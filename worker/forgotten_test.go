@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// erasingLeader serves the erased students. With an empty digest, it behaves like an older release.
+// erasingLeader serves the erased students.
 type erasingLeader struct {
 	Coordinator
 	digest    string
@@ -16,14 +16,14 @@ type erasingLeader struct {
 	downloads int
 }
 
-func (l *erasingLeader) erase(student, digest string) {
+func (l *erasingLeader) erase(student string) {
 	salt := []byte("salt")
 	l.students = append(l.students, &wire.ForgottenStudent{Salt: salt, ID: wire.HashStudent(salt, student)})
-	l.digest = digest
+	l.digest += student
 }
 
 func (l *erasingLeader) ForgottenIfChanged(_ context.Context, digest string) (wire.ForgottenReply, error) {
-	if digest != "" && digest == l.digest {
+	if digest == l.digest {
 		return wire.ForgottenReply{Digest: l.digest}, nil
 	}
 	l.downloads++
@@ -35,17 +35,8 @@ func TestErasedStudents_DownloadsTheListOncePerChange(t *testing.T) {
 	const parts = 16
 	leader := &erasingLeader{}
 	cache := NewErasedStudents()
-	for _, step := range []struct {
-		student, digest string
-		wantDownloads   int
-	}{
-		{student: "ada", digest: "1", wantDownloads: 1},
-		{student: "ben", digest: "2", wantDownloads: 1},
-		{student: "cy", digest: "", wantDownloads: parts},
-		{student: "dee", digest: "", wantDownloads: parts},
-		{student: "eve", digest: "3", wantDownloads: 1},
-	} {
-		leader.erase(step.student, step.digest)
+	for _, student := range []string{"ada", "ben", "cy"} {
+		leader.erase(student)
 		leader.downloads = 0
 		var readers sync.WaitGroup
 		for range parts {
@@ -54,14 +45,14 @@ func TestErasedStudents_DownloadsTheListOncePerChange(t *testing.T) {
 				if err != nil {
 					t.Error(err)
 				}
-				if !set.Has(step.student) {
-					t.Errorf("the set lacks %s, want the latest erasure", step.student)
+				if !set.Has(student) {
+					t.Errorf("the set lacks %s, want the latest erasure", student)
 				}
 			})
 		}
 		readers.Wait()
-		if leader.downloads != step.wantDownloads {
-			t.Errorf("after erasing %s: got %d downloads, want %d", step.student, leader.downloads, step.wantDownloads)
+		if leader.downloads != 1 {
+			t.Errorf("after erasing %s: got %d downloads, want 1", student, leader.downloads)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 func (c *cluster) PutUsage(_ context.Context, q wire.PutUsage) (wire.Outcome, error) {
@@ -17,25 +16,19 @@ func (c *cluster) PutUsage(_ context.Context, q wire.PutUsage) (wire.Outcome, er
 }
 
 func TestNode_ReportsUsageOnce(t *testing.T) {
-	const current = featurelevel.Benchmarks
 	for name, test := range map[string]struct {
 		kind                   stagekind.Kind
 		run                    jobfile.RunKind
-		level                  int
 		withResult, separately int
 	}{
-		"finished task":    {kind: stagekind.Noop, run: jobfile.Batch, level: current, withResult: 1},
-		"revoked task":     {kind: stagekind.Idle, run: jobfile.Batch, level: current, separately: 1},
-		"service":          {kind: stagekind.Idle, run: jobfile.Service, level: current},
-		"previous release": {kind: stagekind.Idle, run: jobfile.Batch, level: current - 1},
+		"finished task": {kind: stagekind.Noop, run: jobfile.Batch, withResult: 1},
+		"revoked task":  {kind: stagekind.Idle, run: jobfile.Batch, separately: 1},
+		"service":       {kind: stagekind.Idle, run: jobfile.Service},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSimulatedTime(t, func(t *testing.T, c *cluster) {
 				const id = "job/stage/0"
 				c.assign(id, test.kind, test.run, "")
-				a := c.assignments[id]
-				a.Level = test.level
-				c.assignments[id] = a
 				n := startNode(t, c)
 				delay(time.Minute)
 				c.update(func() { delete(c.assignments, id) })

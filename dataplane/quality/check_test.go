@@ -1,11 +1,9 @@
 package quality_test
 
 import (
-	"cmp"
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/quality"
 )
 
@@ -13,7 +11,6 @@ import (
 type checkInput struct {
 	quality.Input
 	accepted []history
-	level    int // the feature level whose drift gates run; 0 is the newest
 }
 
 // splitByStudent returns a history for each run of one student's events.
@@ -68,9 +65,6 @@ type partChecks struct {
 // checkParts checks a dataset as a validation does: it checks all parts, and then the misjudged parts again.
 func checkParts(t testing.TB, in checkInput, all []history, parts int) *partChecks {
 	t.Helper()
-	level := cmp.Or(in.level, featurelevel.Newest)
-	in.LikeWithLike = level >= featurelevel.ChangingCourses
-	in.SharedItems = level >= featurelevel.SharedItems
 	c := &partChecks{
 		t: t, in: in.Input, partInput: quality.PartInput{At: in.At, Spec: in.Spec, Parts: parts, HasBaseline: in.HasBaseline},
 		pairs: pairByPart(splitByStudent(in.accepted...), splitByStudent(all...), parts), summaries: make([][]byte, parts),

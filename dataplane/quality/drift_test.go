@@ -8,11 +8,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strings"
 	"testing"
 
 	"cohort/dataplane"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/support/tiertest"
@@ -253,15 +251,13 @@ func TestDrift_DetectsEachKindOfChange(t *testing.T) {
 	}
 }
 
-// checkPopulation checks a dataset at a feature level, with the events and the profile of the accepted dataset.
-func checkPopulation(t *testing.T, level int, accepted, all []history) *quality.Report {
+// checkPopulation checks a dataset with the events and the profile of the accepted dataset.
+func checkPopulation(t *testing.T, accepted, all []history) *quality.Report {
 	t.Helper()
-	in := checkInput{Input: quality.Input{Spec: driftOnly}, level: level}
+	in := checkInput{Input: quality.Input{Spec: driftOnly}}
 	_, in.Reference = checkAgainst(t, in, accepted)
-	if level >= featurelevel.ChangingCourses {
-		in.HasBaseline = true
-		in.accepted = accepted
-	}
+	in.HasBaseline = true
+	in.accepted = accepted
 	r, _ := checkAgainst(t, in, all)
 	return r
 }
@@ -271,40 +267,26 @@ func TestDrift_DetectsDifferentPopulation(t *testing.T) {
 	old := population(t, simulate.Config{Students: 300, Skills: 30, Answers: 40, Seed: 5})
 	fresh := population(t, simulate.Config{Students: 300, Skills: 12, Answers: 25, Seed: 6})
 	exceedsChance := func(s quality.Statistic) bool { return s.Gate == "population" && s.Value > s.Bound }
-	r := checkPopulation(t, featurelevel.Newest, old, fresh)
+	r := checkPopulation(t, old, fresh)
 	if g := gate(t, r, "drift.population"); g.Status != quality.Warned {
 		t.Errorf("gate = %+v, want a warning", g)
 	}
 	if !slices.ContainsFunc(r.Drift.Statistics, exceedsChance) {
 		t.Errorf("statistics = %+v, want one above its threshold", r.Drift.Statistics)
 	}
-	r = checkPopulation(t, featurelevel.Newest, old, old)
+	r = checkPopulation(t, old, old)
 	if !r.OK || slices.ContainsFunc(r.Drift.Statistics, exceedsChance) {
 		t.Errorf("a dataset drifts from itself:\n%s", text(t, r))
-	}
-
-	r = checkPopulation(t, featurelevel.ChangingCourses-1, old, fresh)
-	if r.OK || !strings.Contains(r.Failure, "drift.population") || !strings.Contains(r.Failure, "is above") {
-		t.Errorf("earlier level: %v: %s", r.OK, r.Failure)
-	}
-	r = checkPopulation(t, featurelevel.ChangingCourses-1, old, old)
-	if !r.OK {
-		t.Errorf("earlier level: a dataset drifts from itself: %s", r.Failure)
 	}
 }
 
 func TestDrift_SkipsComparisonWithTooFewStudents(t *testing.T) {
 	all := population(t, simulate.Config{Students: 100, Skills: 10, Answers: 10, Seed: 5})
-	r := checkPopulation(t, featurelevel.Newest, all[:49], all)
+	r := checkPopulation(t, all[:49], all)
 	if g := gate(t, r, "drift.population"); g.Status != quality.Noted || len(g.Lines) > 0 || !r.OK {
 		t.Errorf("gate = %+v, want a note without statistics", g)
 	}
 	if got := r.Drift.Accepted.Students; got != 49 {
 		t.Errorf("accepted students = %d, want 49", got)
-	}
-
-	r = checkPopulation(t, featurelevel.ChangingCourses-1, all, all[:49])
-	if g := gate(t, r, "drift.population"); g.Status != quality.NotApplicable || !strings.Contains(g.Text, "49 students") || !r.OK {
-		t.Errorf("earlier level: %+v", g)
 	}
 }

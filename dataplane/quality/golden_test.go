@@ -3,7 +3,6 @@ package quality_test
 import (
 	"testing"
 
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dkt/simulate"
@@ -16,12 +15,6 @@ func TestEncode_ReportAndProfileMatchGoldenHashes(t *testing.T) {
 	_, accepted := weekly(t, all, night(70), nil)
 	r, p := weekly(t, all, night(77), accepted)
 	wantHashes(t, r, p, "2a3683aa6e13fc749f3836b86e44fdfae149e2e153b71f2ea2daef0fe0b05046",
-		"0d7c61d2374530936fe01cd159fe12b2390c1d9e6d579d433b9128e76e811e62")
-
-	earlier := checkInput{level: featurelevel.ChangingCourses - 1}
-	earlier.Input = quality.Input{At: night(77).UnixMilli(), Spec: driftOnly, Reference: accepted}
-	r, p = checkAgainst(t, earlier, until(all, night(77)))
-	wantHashes(t, r, p, "85d0531557967927eae9ee1f621af4618a5aaa8cf8b9037a88eb244a0d934870",
 		"0d7c61d2374530936fe01cd159fe12b2390c1d9e6d579d433b9128e76e811e62")
 }
 

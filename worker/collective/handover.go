@@ -30,7 +30,7 @@ func (g *Group) HandOver(ctx context.Context, from int, to []int, v []int64) err
 func (g *Group) handOver(ctx context.Context, h header, from int, to []int, v []int64) error {
 	if slices.Contains(to, g.rank) {
 		at := slices.IndexFunc(g.peers, func(p *peer) bool { return p.rank == from })
-		if err := g.receiveInto(g.peers[at], h, contiguousSpan(v), 0); err != nil {
+		if err := g.receiveInto(g.peers[at], h, contiguousSpan(v)); err != nil {
 			return err
 		}
 		return g.awaitReceived(ctx, h.phase)
@@ -44,5 +44,5 @@ func (g *Group) handOver(ctx context.Context, h header, from int, to []int, v []
 			receivers = append(receivers, p)
 		}
 	}
-	return g.sendValues(h, contiguousSpan(v), 0, receivers...)
+	return g.sendValues(h, contiguousSpan(v), receivers...)
 }

@@ -44,20 +44,15 @@ func packValues(b []byte, v []int64) (wide uint32) {
 	return wide
 }
 
-// unpackValues decodes the payload b, which has len(v) values. It adds them to v, or overwrites v
-// if add is false.
-func unpackValues(v []int64, b []byte, wide uint32, add bool) {
-	keep := int64(0)
-	if add {
-		keep = -1
-	}
+// unpackValues decodes the payload b, which has len(v) values, into v.
+func unpackValues(v []int64, b []byte, wide uint32) {
 	for ; len(v) > 0; wide >>= 1 {
 		n := min(len(v), blockVals)
 		size := 4 * n
 		if wide&1 == 0 {
-			widenValues(v[:n], numbersIn[int32](b, n), keep)
+			widenValues(v[:n], numbersIn[int32](b, n), 0)
 		} else {
-			addMasked(v[:n], numbersIn[int64](b, n), keep)
+			copy(v[:n], numbersIn[int64](b, n))
 			size = 8 * n
 		}
 		b = b[size:]

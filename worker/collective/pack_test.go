@@ -39,13 +39,11 @@ func TestPackValues_RoundTrips(t *testing.T) {
 			}
 		}
 		clear(b[h.length():]) // bytes beyond the payload must not affect the result
-		got := make([]int64, n)
-		for _, times := range []int64{1, 2} {
-			unpackValues(got, b, h.wide, times > 1)
-			for k := range got {
-				if got[k] != times*v[k] {
-					t.Fatalf("value %d of %d, %d times: %d, want %d", k, n, times, got[k], times*v[k])
-				}
+		got := slices.Repeat([]int64{7}, n)
+		unpackValues(got, b, h.wide)
+		for k := range got {
+			if got[k] != v[k] {
+				t.Fatalf("value %d of %d = %d, want %d", k, n, got[k], v[k])
 			}
 		}
 	})

@@ -20,14 +20,14 @@ type earlyChunk struct {
 }
 
 // receiveInto makes s the target of the peer's next data, and consumes any data that has already arrived. h is the
-// expected header, and the last argument is the expected header.offset of the first frame.
-func (g *Group) receiveInto(p *peer, h header, s span, at int) error {
+// expected header.
+func (g *Group) receiveInto(p *peer, h header, s span) error {
 	if s.n == 0 {
 		return nil
 	}
 	g.vectorMu.Lock()
 	defer g.vectorMu.Unlock()
-	p.targets = append(p.targets, target{h, s, at})
+	p.targets = append(p.targets, target{h: h, span: s})
 	g.unfilled[h.phase].Add(1)
 	for len(p.earlyChunks) > 0 && len(p.targets) > 0 {
 		c := p.earlyChunks[0]
@@ -106,10 +106,10 @@ func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 		return fmt.Errorf("%w: member %d is at epoch %d step %d (%d values), but this member is at epoch %d step %d (%d values)",
 			ErrDiverged, p.rank, h.epoch, h.step, h.total, want.epoch, want.step, want.total)
 	}
-	if add := h.phase == phaseScatter; h.kind == kindSparse {
-		unpackRows(t.span, n, b[headerLen:], add)
+	if h.kind == kindSparse {
+		unpackRows(t.span, n, b[headerLen:], h.phase == phaseScatter)
 	} else {
-		unpackValues(t.span.v[:n], b[headerLen:], h.wide, add)
+		unpackValues(t.span.v[:n], b[headerLen:], h.wide)
 	}
 	t.span = t.span.skip(n)
 	t.at += n

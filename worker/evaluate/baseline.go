@@ -41,7 +41,7 @@ func (c *comparison) addBaselines(ctx context.Context, p *team.Plan, answers *la
 	sets := sync.OnceValue(func() plainSets { return c.plainSets(answers) })
 	skills := len(c.data.Skills)
 	fitted := func() *starterSums { return fitStarter(sets().training, skills) }
-	if c.isBalanced() {
+	if c.team != nil {
 		sums, err := c.fitStarterInParts(ctx, sets().training)
 		if err != nil {
 			return nil, err

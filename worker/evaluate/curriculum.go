@@ -32,10 +32,10 @@ func storeCurriculum(ctx context.Context, b lake.Blobs, dataset string) (hash st
 }
 
 // loadCurriculum returns the curriculum of a stage's dataset. It fits the curriculum, unless an earlier stage has done so.
-func loadCurriculum(ctx context.Context, env task.Env, in map[string]string, withTracing bool) (*wire.Curriculum, error) {
+func loadCurriculum(ctx context.Context, env task.Env, in map[string]string) (*wire.Curriculum, error) {
 	hash := in[curriculumFile]
 	if !lake.ValidHash(hash) {
-		return curriculum.Fit(ctx, env.Blobs, in["dataset"], withTracing, env.Threads(cores.All))
+		return curriculum.Fit(ctx, env.Blobs, in["dataset"], true, env.Threads(cores.All))
 	}
 	fitted := &wire.Curriculum{}
 	text, err := lake.Read(ctx, env.Blobs, hash)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
@@ -19,13 +18,8 @@ func hasBothOutcomes(set *sequence.Set) bool {
 	return slices.Contains(right, 0) && slices.Contains(right, 1)
 }
 
-// skipFold returns the result of a cross-validation fold that has no AUC. The cross stage of an earlier feature level would read
-// that result as an AUC of 0, so the fold fails there.
-func skipFold(ctx context.Context, env task.Env, a wire.Assignment, split wire.Split) (r wire.TaskResult, err error) {
-	if a.Stage.CodeLevel() < featurelevel.SmallFolds {
-		return r, inputf("cross_validate: fold %d of %d lacks correct or wrong answers: use fewer folds, "+
-			"or finish the cluster's upgrade and submit the job again", split.Fold, split.Folds)
-	}
+// skipFold returns the result of a cross-validation fold that has no AUC.
+func skipFold(ctx context.Context, env task.Env, split wire.Split) (r wire.TaskResult, err error) {
 	env.Logger.Info("skipped a fold that lacks correct or wrong answers", "fold", split.Fold)
 	r.Result = []byte("{}")
 	hash, err := lake.Write(ctx, env.Blobs, r.Result)
@@ -35,7 +29,7 @@ func skipFold(ctx context.Context, env task.Env, a wire.Assignment, split wire.S
 
 // addAUCError sets the standard error of a fold's AUC. z holds the logits of the fold's answers.
 func (out *testResult) addAUCError(c *comparison, z []float32) error {
-	if c.s.Split.Folds == 0 || c.a.Stage.CodeLevel() < featurelevel.SmallFolds {
+	if c.s.Split.Folds == 0 {
 		return nil
 	}
 	c.listAnswers()

@@ -6,7 +6,6 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
@@ -37,13 +36,8 @@ func TestTestStage_SkipsAnEmptyFoldAndMeasuresTheNoiseOfOthers(t *testing.T) {
 		if got.AUCError > 0 {
 			noisy++
 		}
-		if got.Test.Answers > 0 {
-			continue
-		}
-		skipped++
-		traintest.SetLevel(&a, featurelevel.SmallFolds-1)
-		if _, err := Test(t.Context(), r.env(0), a); train.CauseOf(err) != wire.CauseFatal {
-			t.Errorf("fold %d before the upgrade: error = %v, want an input error", s.Split.Fold, err)
+		if got.Test.Answers == 0 {
+			skipped++
 		}
 	}
 	if skipped == 0 {

@@ -1,23 +1,19 @@
 package evaluate
 
 import (
-	"context"
 	"math"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
-	"cohort/worker/task"
 	"cohort/worker/team/teamtest"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
 
-func TestEvaluate_HasAnalyticIntervalsAndTeamsFromTheirLevelOn(t *testing.T) {
+func TestEvaluate_HasTheSameAnalyticIntervalAloneAndInATeam(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, nil)
 	s := traintest.Settings()
@@ -34,27 +30,12 @@ func TestEvaluate_HasAnalyticIntervalsAndTeamsFromTheirLevelOn(t *testing.T) {
 	a.Stage.Inputs["weights"] = trained.Outputs["weights"]
 	isSymmetric := func(e *wire.Evaluation) bool { return math.Abs(e.GainLow+e.GainHigh-2*e.Gain) < 1e-12 }
 
-	// The earlier version must neither request a round nor use the one that it gets.
-	traintest.SetLevel(&a, featurelevel.AnalyticIntervals-1)
-	elastic := a
-	elastic.Stage.Run = jobfile.Elastic
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	alone := env
-	alone.Updates = task.NewUpdates(elastic)
-	alone.RequestRound = func(*wire.RoundRequest) { cancel() }
-	earlier, err := Evaluate(ctx, alone, elastic)
-	if err != nil || isSymmetric(earlier.Evaluation) {
-		t.Fatalf("earlier version: got %+v and error %v, want a bootstrap interval", earlier.Evaluation, err)
-	}
-
-	traintest.SetLevel(&a, featurelevel.Newest)
 	want, err := Evaluate(t.Context(), env, a)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if e := want.Evaluation; !isSymmetric(e) || e.GainLow >= e.Gain || e.Gain != earlier.Evaluation.Gain {
-		t.Errorf("got the gain %v in [%v, %v], want %v in the middle", e.Gain, e.GainLow, e.GainHigh, earlier.Evaluation.Gain)
+	if e := want.Evaluation; !isSymmetric(e) || e.GainLow >= e.Gain {
+		t.Errorf("got the gain %v in [%v, %v], want it in the middle", e.Gain, e.GainLow, e.GainHigh)
 	}
 	members := teamtest.StartTeam(t, 3, env, a, Evaluate)
 	for rank := range 3 {

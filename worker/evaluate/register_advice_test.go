@@ -7,20 +7,16 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
 )
 
-const beforeProgress = featurelevel.StudentProgress - 1
-
-// runAt runs a stage with the code of a feature level.
-func (r *round) runAt(env task.Env, kind stagekind.Kind, level int, a wire.Assignment) wire.TaskResult {
+// runStage runs the task of a stage of the given kind.
+func (r *round) runStage(env task.Env, kind stagekind.Kind, a wire.Assignment) wire.TaskResult {
 	r.t.Helper()
 	traintest.SetKind(&a, kind)
-	traintest.SetLevel(&a, level)
 	result, err := Tasks()[kind](r.t.Context(), env, a)
 	if err != nil {
 		r.t.Fatal(err)
@@ -64,29 +60,26 @@ func TestEvaluate_FindsNewAdviceForEqualWeights(t *testing.T) {
 	env.Shards = log
 	register := r.assignment(0, wire.RegisterSettings{TrainSettings: traintest.Settings(), Name: "dkt", MultiSkill: lake.Combine})
 	register.Stage.Inputs = map[string]string{"weights": weights, "dataset": log.dataset}
-	stored := r.manifestOf(r.runAt(env, stagekind.Register, beforeProgress, register))
-	current := r.manifestOf(r.runAt(env, stagekind.Register, featurelevel.Newest, register))
+	current := r.manifestOf(r.runStage(env, stagekind.Register, register))
 	unfitted := current
-	unfitted.Curriculum = stored.Curriculum // a dkt model had no tracing
+	unfitted.Curriculum = &wire.Curriculum{}
 	unconfirmed := current
 	unconfirmed.ConfirmsProgress = false
 
 	for name, c := range map[string]struct {
 		production wire.ModelManifest
 		candidate  string
-		level      int
 		want       bool
 	}{
-		"identical rerun":     {current, weights, featurelevel.Newest, false},
-		"other curriculum":    {unfitted, weights, featurelevel.Newest, true},
-		"no ConfirmsProgress": {unconfirmed, weights, featurelevel.Newest, true},
-		"other metadata":      {current, r.withOtherMetadata(weights), featurelevel.Newest, true},
-		"other weights":       {unfitted, r.trial(2), featurelevel.Newest, false},
-		"previous level":      {stored, weights, beforeProgress, false},
+		"identical rerun":     {current, weights, false},
+		"other curriculum":    {unfitted, weights, true},
+		"no ConfirmsProgress": {unconfirmed, weights, true},
+		"other metadata":      {current, r.withOtherMetadata(weights), true},
+		"other weights":       {unfitted, r.trial(2), false},
 	} {
 		a := r.evaluation(map[string]string{"weights": c.candidate, "production": weights})
 		a.Production = &wire.Lineage{Manifest: r.put(c.production)}
-		e := r.runAt(env, stagekind.Evaluate, c.level, a).Evaluation
+		e := r.runStage(env, stagekind.Evaluate, a).Evaluation
 		gate := wire.CheckGates(jobfile.GatesSpec{Improvement: 0.9}, *e)[0]
 		if e.NewAdvice != c.want || gate.Pass != c.want {
 			t.Errorf("%s: got NewAdvice %t and the gate %+v, want %t", name, e.NewAdvice, gate, c.want)
@@ -107,18 +100,19 @@ func (l listedVersions) Versions(context.Context, string) ([]wire.ModelVersion, 
 func TestRegisterStarter_KeepsTheStoredVersion(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(1))
-	register := func(level int, course string, versions ...wire.ModelVersion) wire.TaskResult {
+	register := func(course string, versions ...wire.ModelVersion) wire.TaskResult {
 		env := r.env(0)
 		env.Registry = listedVersions{all: versions}
 		s := wire.RegisterSettings{Name: "m", CourseSettings: wire.CourseSettings{Course: course}}
-		return r.runAt(env, stagekind.Starter, level, r.assignment(0, s))
+		return r.runStage(env, stagekind.Starter, r.assignment(0, s))
 	}
-	stored := register(beforeProgress, "latin")
-	if again := register(featurelevel.Newest, "latin", *stored.Version); again.Version.Manifest != stored.Version.Manifest {
-		t.Errorf("after the upgrade: got %+v, want %+v", r.manifestOf(again), r.manifestOf(stored))
+	old := r.manifestOf(register("latin"))
+	old.ConfirmsProgress = false
+	stored := wire.ModelVersion{Model: "m", Manifest: r.put(old)}
+	if again := register("latin", stored); again.Version.Manifest != stored.Manifest {
+		t.Errorf("same course: got %+v, want %+v", r.manifestOf(again), old)
 	}
-	other := r.manifestOf(register(featurelevel.Newest, "greek", *stored.Version))
-	if !other.ConfirmsProgress || r.manifestOf(stored).ConfirmsProgress {
-		t.Errorf("got %+v and %+v, want only the new version to confirm progress", r.manifestOf(stored), other)
+	if other := r.manifestOf(register("greek", stored)); !other.ConfirmsProgress {
+		t.Errorf("other course: got %+v, want a new version that confirms progress", other)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
@@ -29,7 +28,6 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 	type setup struct {
 		old    wire.ModelManifest
 		inputs map[string]string
-		level  int
 
 		remaining *wire.RemainingData
 	}
@@ -46,7 +44,6 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		"other rate":        {func(s *setup) { s.old.Train.LR *= 2 }, ""},
 		"other window":      {func(s *setup) { s.old.Split.TrainWindow = 1 }, ""},
 		"other multi_skill": {func(s *setup) { s.old.MultiSkill = lake.First }, ""},
-		"previous level":    {func(s *setup) { s.level = featurelevel.NewerModels - 1 }, ""},
 		"tuned rate":        {func(s *setup) { s.inputs["best"] = r.put(map[string]float64{"train.lr": 0.123}) }, wire.UpdateData},
 		"erasure":           {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset} }, ""},
 		"erasure deadline":  {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset, Deadline: 1} }, wire.UpdateErasure},
@@ -66,17 +63,16 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 				MultiSkill: lake.Combine, ConfirmsProgress: true,
 			},
 			inputs: map[string]string{"weights": candidate, "production": production},
-			level:  featurelevel.Newest,
 		}
 		c.change(&s)
 		a := r.evaluation(s.inputs)
 		a.Production = &wire.Lineage{Manifest: r.put(s.old), Remaining: s.remaining}
-		e := r.runAt(env, stagekind.Evaluate, s.level, a).Evaluation
+		e := r.runStage(env, stagekind.Evaluate, a).Evaluation
 		if e.Update != c.want {
 			t.Errorf("%s: got the update %q, want %q", name, e.Update, c.want)
 		}
-		if want := s.level == featurelevel.Newest; (e.Level != 0) != want || (len(e.Baselines) > 0) != want {
-			t.Errorf("%s: got the level %d and the baselines %v; want them set: %t", name, e.Level, e.Baselines, want)
+		if e.Level == 0 || len(e.Baselines) == 0 {
+			t.Errorf("%s: got the level %d and the baselines %v, want both to be set", name, e.Level, e.Baselines)
 		}
 	}
 }
@@ -117,13 +113,11 @@ func TestEvaluate_NamesTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
 	}
 	old.Split.TrainWindow = 1
 	for name, c := range map[string]struct {
-		level        int
 		acceptsNewer bool
 		want         []string
 	}{
-		"accept_newer":    {level: featurelevel.Newest, acceptsNewer: true, want: []string{"split.train_window", "data.multi_skill"}},
-		"without the key": {level: featurelevel.Newest},
-		"previous level":  {level: featurelevel.ChangedSettings - 1, acceptsNewer: true},
+		"accept_newer":    {acceptsNewer: true, want: []string{"split.train_window", "data.multi_skill"}},
+		"without the key": {},
 	} {
 		a := r.evaluation(inputs)
 		a.Production = &wire.Lineage{Manifest: r.put(old)}
@@ -137,7 +131,7 @@ func TestEvaluate_NamesTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := r.runAt(env, stagekind.Evaluate, c.level, a).Evaluation.ChangedSettings; !slices.Equal(got, c.want) {
+		if got := r.runStage(env, stagekind.Evaluate, a).Evaluation.ChangedSettings; !slices.Equal(got, c.want) {
 			t.Errorf("%s: got the changed settings %q, want %q", name, got, c.want)
 		}
 	}

@@ -108,7 +108,7 @@ func (c *linkChecker) watchPeers(r wire.Round) {
 
 // checkBeforeJoining probes two members of the round r, which the task on the given node is about to join. If both
 // probes time out, it runs a whole check, so that the leader can suspend this worker before it holds up the round. A
-// probe that fails quickly is ignored, because workers of the previous release reject probes.
+// probe that fails quickly is ignored, because it does not indicate a slow link.
 func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node string) {
 	// Choose the targets as if this node were already a member.
 	r.Members = append(slices.Clone(r.Members), wire.Member{Node: node})

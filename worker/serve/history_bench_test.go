@@ -85,7 +85,7 @@ func BenchmarkHistory_Cold(b *testing.B) {
 	for _, length := range []int{1800, 18_000} {
 		for _, reported := range []int{1, length} {
 			b.Run(fmt.Sprintf("answers=%d/reported=%d", length, reported), func(b *testing.B) {
-				q := wire.StepRequest{Attempts: courseLog(length, courseSkills), AlsoUncorrected: true, OmitNext: true}
+				q := wire.StepRequest{Attempts: courseLog(length, courseSkills), AlsoUncorrected: true}
 				q.Skip = uint64(length - reported)
 				began := host.CPUTime()
 				for b.Loop() {
@@ -131,6 +131,6 @@ func BenchmarkHistory_Warm(b *testing.B) {
 // sendLoop sends the last answer of a log, and then asks for predictions of the candidates.
 func (s *stepper) sendLoop(t testing.TB, student string, log []wire.StepAttempt, candidates []wire.Question) {
 	last := uint64(len(log) - 1)
-	s.send(t, wire.StepRequest{Student: student, From: last, Attempts: log[last:], AlsoUncorrected: true, OmitNext: true})
+	s.send(t, wire.StepRequest{Student: student, From: last, Attempts: log[last:], AlsoUncorrected: true})
 	s.send(t, wire.StepRequest{Student: student, From: last + 1, Ask: candidates, At: log[last].Answered/1000 + 2000, Brief: true, Masteries: []string{}})
 }

@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/scores"
 	"cohort/dataplane/lake"
 	"cohort/worker/serve"
@@ -20,13 +18,10 @@ func ofLowThresholds(k *storedModel) {
 	k.mastered = &wire.MasteryPromise{Right: 0.85, From: []float64{0, 1e-9, 1e-9, 1e-9}}
 }
 
-func openScorerAt(t *testing.T, level int) *serve.Scorer {
+func openScorer(t *testing.T) *serve.Scorer {
 	t.Helper()
 	k := storeModel(t, ofLowThresholds)
-	c := k.config(t)
-	c.Stage.Kind = stagekind.Score
-	c.Stage.Version = stagekind.VersionAt(stagekind.Score, level)
-	scorer, err := serve.OpenScorer(t.Context(), c, k.settings)
+	scorer, err := serve.OpenScorer(t.Context(), k.config(t), k.settings)
 	noError(t, err)
 	t.Cleanup(scorer.Close)
 	return scorer
@@ -66,7 +61,7 @@ func TestScorer_ReportsProgressOnEachSkill(t *testing.T) {
 	events := appendAnswers(nil, 4, dataplane.Event{Correct: true}, "x", "y")
 	events = appendAnswers(events, 10, dataplane.Event{}, "w")
 	record := progress.Assess(progress.AnswersOf(events))
-	scorer := openScorerAt(t, featurelevel.StudentProgress)
+	scorer := openScorer(t)
 	for mode, count := range map[string]int{lake.Combine: 4, lake.First: 3, lake.Repeat: 3} {
 		scorer.Manifest.MultiSkill = mode
 		rows := scoreBySkill(t, scorer, events)
@@ -80,18 +75,12 @@ func TestScorer_ReportsProgressOnEachSkill(t *testing.T) {
 			}
 		}
 	}
-
-	previous := openScorerAt(t, featurelevel.StudentProgress-1)
-	previous.Manifest.MultiSkill = lake.Combine
-	if rows := scoreBySkill(t, previous, events); len(rows) != 2 {
-		t.Errorf("at the previous level: got %+v, want only the model's input skills", rows)
-	}
 }
 
 func TestScorer_ConfirmsProgressOnlyForNewVersions(t *testing.T) {
 	events := appendAnswers(nil, 3, dataplane.Event{Correct: true, Options: 2}, "guessed", "also guessed")
 	events = appendAnswers(events, 6, dataplane.Event{Correct: true}, "done")
-	scorer := openScorerAt(t, featurelevel.StudentProgress)
+	scorer := openScorer(t)
 	scorer.Manifest.MultiSkill = lake.Repeat
 	for confirms, want := range map[bool]string{false: wire.StatusLearned, true: wire.StatusLearning} {
 		scorer.Manifest.ConfirmsProgress = confirms

@@ -18,8 +18,6 @@ type reply struct {
 	learned     uint64
 	uncorrected bool
 	timeless    bool
-	overused    string
-	seed        string
 }
 
 // keepLastAnswers shortens the lists that have an element for each answer to their last n elements.
@@ -65,11 +63,6 @@ func (m *servedModel) appendStepReply(b []byte, position uint64, o reply, questi
 
 // appendShortFields encodes the fields on the reply's first line, which a gateway decodes.
 func (m *servedModel) appendShortFields(b []byte, o reply, questions []model.Answer) []byte {
-	if len(o.P) > 0 {
-		next := m.nextSkill(&o)
-		b = append(append(b, `,"next":`...), m.quoted[next]...)
-		b = appendP(append(b, `,"next_p":`...), o.P[next])
-	}
 	b = appendList(b, `,"asked":[`, o.Asked)
 	if !m.acceptsAnySkill() {
 		b = appendUnknown(b, questions)

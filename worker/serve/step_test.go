@@ -135,7 +135,7 @@ func TestStep_PredictsSimultaneousAnswersFromSameState(t *testing.T) {
 	}
 }
 
-func TestStep_ReturnsPredictionsAndRecommendedSkill(t *testing.T) {
+func TestStep_ReturnsPredictions(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	q := wire.StepRequest{Student: "s", Attempts: []wire.StepAttempt{{Skill: "a b", Correct: true}, {Skill: "new"}, {Skill: "7"}}}
 	a, v, err := sendStep(r, q)
@@ -143,19 +143,13 @@ func TestStep_ReturnsPredictionsAndRecommendedSkill(t *testing.T) {
 		t.Fatalf("%+v, %v", a, err)
 	}
 	p := wantProbabilities(t, infer.Code(1, true), infer.Code(0, false))
-	best := 0
-	for k := range p {
-		if distance(p[k]) < distance(p[best]) {
-			best = k
-		}
-	}
 	for k, name := range vocabulary() {
 		if float32(v.P[name]) != p[k] {
 			t.Errorf("%s: %v, want %v", name, v.P[name], p[k])
 		}
 	}
 	last := wantProbabilities(t, infer.Code(1, true))[0]
-	if v.Position != 3 || v.Unknown != 1 || v.Next != vocabulary()[best] || float32(v.NextP) != p[best] || len(v.P) != 4 {
+	if v.Position != 3 || v.Unknown != 1 || len(v.P) != 4 {
 		t.Errorf("%+v", v)
 	}
 	if d := cmp.Diff([]float32{-1, -1, last}, []float32{float32(v.Before[0]), float32(v.Before[1]), float32(v.Before[2])}); d != "" {
@@ -180,8 +174,6 @@ func TestStep_ReturnsPredictionsAndRecommendedSkill(t *testing.T) {
 		t.Errorf("%+v, %v", a, err)
 	}
 }
-
-func distance(p float32) float64 { return max(float64(p)-0.75, 0.75-float64(p)) }
 
 // Each of many concurrent requests must get the same response as it does alone.
 func TestReplica_ConcurrencyDoesNotChangeResponses(t *testing.T) {

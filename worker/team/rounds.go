@@ -2,8 +2,6 @@ package team
 
 import (
 	"context"
-	"errors"
-	"sync"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -35,36 +33,4 @@ func Together(ctx context.Context, env task.Env, a wire.Assignment, work Work) (
 	member := rounds.NewMember(env, a, rounds.Work{Run: run, Steps: t.plansIn})
 	err := member.Run(ctx)
 	return result, err
-}
-
-// Alone does the work without joining a round. A task of an elastic stage returns a *rounds.RecalledError if it is recalled.
-func Alone(ctx context.Context, env task.Env, a wire.Assignment, work Work) (wire.TaskResult, error) {
-	if a.Stage.Run != jobfile.Elastic {
-		return work(ctx, nil)
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	var watching sync.WaitGroup
-	defer watching.Wait()
-	defer cancel(nil)
-	watching.Go(func() { cancel(awaitRecall(ctx, env.Updates)) })
-	result, err := work(ctx, nil)
-	if recalled, ok := errors.AsType[*rounds.RecalledError](context.Cause(ctx)); ok && err != nil {
-		return result, recalled
-	}
-	return result, err
-}
-
-// awaitRecall returns a *rounds.RecalledError as soon as the task is recalled, or the context's error.
-func awaitRecall(ctx context.Context, updates *task.Updates) error {
-	for {
-		_, recalled, changed := updates.Latest()
-		if recalled != "" {
-			return &rounds.RecalledError{Reason: recalled}
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
 }

@@ -11,9 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
-	"cohort/worker/rounds"
 	"cohort/worker/task"
 	"cohort/worker/team/teamtest"
 )
@@ -76,19 +74,5 @@ func TestTogether_RepeatsOnlyTheWorkOfALostMember(t *testing.T) {
 	}
 	if !slices.Equal(computed["0/0"], []int{0}) || !slices.Equal(computed["0/2"], []int{2}) {
 		t.Errorf("got %v, want the first plan divided among all members", computed)
-	}
-}
-
-func TestAlone_StopsWhenRecalled(t *testing.T) {
-	t.Parallel()
-	a := wire.Assignment{Stage: wire.Stage{Run: jobfile.Elastic}}
-	env := task.Env{Updates: task.NewUpdates(a)}
-	_, err := Alone(t.Context(), env, a, func(ctx context.Context, _ *Team) (wire.TaskResult, error) {
-		env.Updates.Receive(wire.Assignment{Task: wire.Task{Recalled: "preempted"}})
-		<-ctx.Done()
-		return wire.TaskResult{}, ctx.Err()
-	})
-	if recalled, ok := errors.AsType[*rounds.RecalledError](err); !ok || recalled.Reason != "preempted" {
-		t.Errorf("got %v, want a *rounds.RecalledError with the reason", err)
 	}
 }

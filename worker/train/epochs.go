@@ -69,8 +69,7 @@ func (r *epochReporter) latest() ([]wire.EpochMetrics, *wire.RoundSteps) {
 	return r.epochs, r.steps
 }
 
-// run sends new epochs and steps until finish is called or ctx ends. After a rejection it resends all epochs, because
-// coordinators do not store any epochs while a cluster upgrade is unfinished.
+// run sends new epochs and steps until finish is called or ctx ends. After a rejection it resends all epochs.
 func (r *epochReporter) run(ctx context.Context) {
 	sent := 0
 	var sentSteps *wire.RoundSteps

@@ -8,8 +8,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/worker/budget"
 	"cohort/worker/cores"
 	"cohort/worker/task"
@@ -24,7 +24,7 @@ type round struct {
 	t        *testing.T
 	blobs    *traintest.Blobs
 	students *traintest.Students
-	level    int            // feature level of the cluster and the stage
+	kind     stagekind.Kind
 	memory   *budget.Budget // may be nil
 	share    *cores.Share   // may be nil
 
@@ -39,7 +39,7 @@ type round struct {
 
 func newRound(t *testing.T, members int, s *traintest.Students) *round {
 	t.Helper()
-	return &round{Members: traintest.NewMembers(t, members), t: t, blobs: &traintest.Blobs{}, students: s, level: featurelevel.Newest}
+	return &round{Members: traintest.NewMembers(t, members), t: t, blobs: &traintest.Blobs{}, students: s, kind: stagekind.Train}
 }
 
 // env returns a member's environment. It leaves Kernels empty, so a job with kernels: auto uses this CPU's fastest
@@ -86,7 +86,7 @@ func withPortableKernels(s wire.TrainSettings) wire.TrainSettings {
 
 func (r *round) assignment(rank int, s any) wire.Assignment {
 	a := r.Assignment(r.t, rank, s)
-	traintest.SetLevel(&a, r.level)
+	traintest.SetKind(&a, r.kind)
 	return a
 }
 

@@ -3,7 +3,6 @@ package train
 import (
 	"slices"
 
-	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
@@ -26,7 +25,7 @@ func (j *Job) describePauses(m *checkpoint.Model) {
 		return
 	}
 	m.Pauses = &longest.SupportedPauses
-	if j.level >= featurelevel.LastingMemory && j.config.Shape.Floor {
+	if !j.isTrial && j.config.Shape.Floor {
 		m.DefaultForgetting = &kernels.DefaultForgetting{
 			Student: longest.Student, Skill: longest.Skill, Item: longest.item, HalfLife: defaultHalfLife,
 		}

@@ -11,19 +11,22 @@ import (
 )
 
 // servingRules returns a checkpoint.Model with only the fields that change how predictions follow from the weights. They
-// depend on the model kind and on the version of the stage. The result omits DefaultForgetting, which a training engine
+// depend on the model kind, and a trial has none. The result omits DefaultForgetting, which a training engine
 // cannot apply; see describePauses.
 func (j *Job) servingRules() checkpoint.Model {
 	shape := j.config.Shape
 	kind, ok := kinds.Find(shape.Architecture)
-	if ok && kind.Describe().ReplacesRows && j.level >= featurelevel.LastingDKT {
+	if !ok || j.isTrial {
+		return checkpoint.Model{}
+	}
+	if kind.Describe().ReplacesRows && j.level >= featurelevel.LastingDKT {
 		inputs, outputs := countRowAnswers(j.data.Parts[sequence.Train], shape)
 		return checkpoint.Model{CarriesStates: true, InputAnswers: inputs, OutputAnswers: outputs}
 	}
-	if !ok || !kind.Describe().CorrectsStudents || j.level < featurelevel.StudentCorrections {
+	if !kind.Describe().CorrectsStudents {
 		return checkpoint.Model{}
 	}
-	return checkpoint.Model{CorrectsStudents: true, UntrainedSkills: j.data.untrained, CarriesStates: j.level >= featurelevel.LastingMemory}
+	return checkpoint.Model{CorrectsStudents: true, UntrainedSkills: j.data.untrained, CarriesStates: true}
 }
 
 // countRowAnswers returns checkpoint.Model.InputAnswers and OutputAnswers for the training sequences of a dkt model. It counts

@@ -8,10 +8,16 @@ import (
 )
 
 func TestOmit_KeepsTheBytesOfOtherStudents(t *testing.T) {
-	for format := range scores.FormatWithoutProgress + 1 {
-		got, _ := scores.Omit(encodePartAs(t, 3, format), erasedStudent("s2"))
-		if want := encodePartAs(t, 2, format); !bytes.Equal(got, want) {
-			t.Errorf("format %d: part = %q, want %q", format, got, want)
+	parts := [][]byte{encodePart(t, 3)}
+	for format := 1; format <= scores.FormatWithoutProgress; format++ {
+		parts = append(parts, readStoredPart(t, format))
+	}
+	for _, part := range parts {
+		header := bytes.IndexByte(part, '\n') + 1
+		record := (len(part) - header) / 3 // all students' records have the same length
+		want := bytes.Clone(part[:len(part)-record])
+		if got, _ := scores.Omit(part, erasedStudent("s2")); !bytes.Equal(got, want) {
+			t.Errorf("part = %q, want %q", got, want)
 		}
 	}
 }

@@ -7,7 +7,6 @@ package scores
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -20,7 +19,7 @@ import (
 
 // The versions of the format of parts.
 const (
-	FormatWithoutStatus   = 1
+	formatWithoutStatus   = 1
 	formatWithoutUnknown  = 2
 	FormatWithoutProgress = 3
 	formatVersion         = 4
@@ -28,7 +27,7 @@ const (
 
 // Header describes how the scores of a part were computed.
 type Header struct {
-	Format  int    `json:"format"` // NewWriter replaces 0 with the newest version
+	Format  int    `json:"format"` // NewWriter sets it to the newest version
 	Model   string `json:"model"`
 	Version int    `json:"version"`
 	At      int64  `json:"at_ms"`
@@ -61,14 +60,13 @@ type Skill struct {
 type Writer struct {
 	out    *bufio.Writer
 	record []byte
-	format int
 }
 
 // NewWriter begins a part. The caller must call Flush.
 func NewWriter(w io.Writer, h Header) (*Writer, error) {
 	out := bufio.NewWriter(w)
-	h.Format = cmp.Or(h.Format, formatVersion)
-	return &Writer{out: out, format: h.Format}, json.NewEncoder(out).Encode(h)
+	h.Format = formatVersion
+	return &Writer{out: out}, json.NewEncoder(out).Encode(h)
 }
 
 // Write adds the scores of a student.
@@ -80,17 +78,11 @@ func (w *Writer) Write(student string, skills []Skill) error {
 		for _, n := range [...]int64{int64(math.Float32bits(s.P)), int64(math.Float32bits(s.Mastery)), s.Answers, s.LastTime} {
 			b = binary.AppendVarint(b, n)
 		}
-		if w.format > FormatWithoutStatus {
-			b = appendText(b, s.Status)
-		}
-		if w.format > formatWithoutUnknown {
-			b = appendBool(b, s.Unknown)
-		}
-		if w.format > FormatWithoutProgress {
-			b = appendBool(b, s.Done)
-			b = binary.AppendVarint(b, int64(math.Float64bits(s.Known)))
-			b = appendBool(b, s.Stuck)
-		}
+		b = appendText(b, s.Status)
+		b = appendBool(b, s.Unknown)
+		b = appendBool(b, s.Done)
+		b = binary.AppendVarint(b, int64(math.Float64bits(s.Known)))
+		b = appendBool(b, s.Stuck)
 	}
 	w.record = b
 	_, _ = w.out.Write(binary.AppendVarint(w.out.AvailableBuffer(), int64(len(b)))) // bufio.Writer keeps the error, so the next Write returns it
@@ -154,7 +146,7 @@ func readHeader(in *bufio.Reader) (h Header, err error) {
 	switch {
 	case err != nil:
 		return h, fmt.Errorf("read scores: %w", err)
-	case json.Unmarshal(line, &h) != nil, h.Format < FormatWithoutStatus:
+	case json.Unmarshal(line, &h) != nil, h.Format < formatWithoutStatus:
 		return h, errCorrupt
 	}
 	return h, featurelevel.CheckVersion("the format of the scores", h.Format, formatVersion)
@@ -171,7 +163,7 @@ func (d *decoder) skill(format int) Skill {
 		Name: d.text(), Mastered: d.text(), LastID: d.text(),
 		P: math.Float32frombits(uint32(d.number())), Mastery: math.Float32frombits(uint32(d.number())), Answers: d.number(), LastTime: d.number(),
 	}
-	if format > FormatWithoutStatus {
+	if format > formatWithoutStatus {
 		s.Status = d.text()
 	}
 	if format > formatWithoutUnknown {

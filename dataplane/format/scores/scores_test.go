@@ -3,6 +3,7 @@ package scores_test
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -28,13 +29,8 @@ func (e erasedStudent) FindMasked(mask, masked string) string {
 // encodePart returns a part with two skills for each of the students s0, s1, and so on.
 func encodePart(t *testing.T, students int) []byte {
 	t.Helper()
-	return encodePartAs(t, students, 0)
-}
-
-func encodePartAs(t *testing.T, students, format int) []byte {
-	t.Helper()
 	var b bytes.Buffer
-	w, err := scores.NewWriter(&b, scores.Header{Format: format, Model: "tutor", Version: 3, At: 86_400_000, Mask: "key"})
+	w, err := scores.NewWriter(&b, scores.Header{Model: "tutor", Version: 3, At: 86_400_000, Mask: "key"})
 	for k := 0; k < students && err == nil; k++ {
 		err = w.Write(fmt.Sprint("s", k), []scores.Skill{
 			{Name: "add", P: 0.1, Mastery: 0.75, Mastered: "yes", Status: "learned", Answers: 4, LastID: "a9", LastTime: 1500, Done: true, Known: 0.96},
@@ -45,6 +41,16 @@ func encodePartAs(t *testing.T, students, format int) []byte {
 		t.Fatalf("write part: %v", err)
 	}
 	return b.Bytes()
+}
+
+// readStoredPart returns a part in an earlier format, with the same scores as encodePart for three students.
+func readStoredPart(t *testing.T, format int) []byte {
+	t.Helper()
+	part, err := os.ReadFile(fmt.Sprintf("testdata/format%d.part", format))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return part
 }
 
 func export(t *testing.T, part []byte, format string) ([]byte, scores.Totals, error) {
@@ -116,7 +122,7 @@ func TestExport_RejectsTruncatedPart(t *testing.T) {
 
 func TestExport_KeepsTheColumnsOfStoredParts(t *testing.T) {
 	t.Parallel()
-	part := encodePartAs(t, 2, scores.FormatWithoutProgress)
+	part := readStoredPart(t, scores.FormatWithoutProgress)
 	got, _, err := export(t, part, scores.CSV)
 	if err != nil || !bytes.Contains(got, []byte(",status\n")) || !bytes.Contains(got, []byte(",learned\n")) {
 		t.Errorf("got %q and error %v, want status as the last column", got, err)
@@ -126,5 +132,26 @@ func TestExport_KeepsTheColumnsOfStoredParts(t *testing.T) {
 	}
 	if r, err := file.NewParquetReader(bytes.NewReader(got)); err != nil || r.MetaData().Schema.NumColumns() != 12 {
 		t.Errorf("got error %v, want 12 columns", err)
+	}
+}
+
+func TestRead_DecodesStoredFormats(t *testing.T) {
+	t.Parallel()
+	for format, status := range map[int]string{1: "", 2: "learned", 3: "learned"} {
+		want := []scores.Skill{
+			{Name: "add", P: 0.1, Mastery: 0.75, Mastered: "yes", Status: status, Answers: 4, LastID: "a9", LastTime: 1500},
+			{Name: "=new", P: scores.None, Mastery: scores.None, Answers: 1},
+		}
+		students := 0
+		err := scores.Read(bytes.NewReader(readStoredPart(t, format)), func(_ scores.Header, student string, got []scores.Skill) error {
+			students++
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("format %d, student %s (-want +got):\n%s", format, student, diff)
+			}
+			return nil
+		})
+		if err != nil || students != 3 {
+			t.Errorf("format %d: got %d students and the error %v, want 3 students", format, students, err)
+		}
 	}
 }

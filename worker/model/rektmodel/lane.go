@@ -28,7 +28,6 @@ type run struct {
 	wanted  func([]*mastery.Skill) []*mastery.Skill // see model.Questions.Masteries
 	mastery []*mastery.Skill                        // as in model.Outcome
 	judged  []mastery.Judgement                     // as in model.Outcome
-	learned []int64                                 // as in model.Outcome
 
 	before, beforeUncorrected []float64 // as in model.Outcome
 

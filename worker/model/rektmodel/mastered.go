@@ -9,20 +9,11 @@ import (
 	"cohort/worker/model"
 )
 
-// judgeSkills decides for each skill in r.mastery whether it is mastered at the time of the given question. If the run
-// predicts all skills, it also fills r.learned, which is needed to recommend the next skill.
+// judgeSkills decides for each skill in r.mastery whether it is mastered at the time of the given question.
 func (l *lane) judgeSkills(r *run, at rekt.Answer) {
 	r.judged = make([]mastery.Judgement, len(r.mastery))
 	for k := range r.mastery {
 		r.judged[k] = r.mastery[k].Verdict.At(l.rule, r.state.clock, at.Asked)
-	}
-	if r.p == nil {
-		return
-	}
-	for _, m := range r.state.mastery {
-		if m.Verdict.Mastered(r.state.clock, at.Asked) {
-			r.learned = append(r.learned, m.Skill)
-		}
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 type network struct {
 	settings rating.Settings
 	rule     *mastery.Rule
-	// ignoresEasiness makes mastery treat all skills as average, as versions from below feature level 24 do.
+	// ignoresEasiness makes mastery treat all skills as average, as stored versions without ConfirmsProgress do.
 	ignoresEasiness bool
 }
 
