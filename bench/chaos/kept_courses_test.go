@@ -52,10 +52,8 @@ func TestStoredCourse_ContinuesAfterUpgrade(t *testing.T) {
 			s, want := unpackCourse(t, level)
 			s.start("c1")
 			s.awaitLeader()
-			s.wantResponses(want.Responses, "before the upgrade is finished")
-			s.atLevel(level, true)
-			s.do("operator", "upgrade", "finish")
-			s.atLevel(wire.FeatureLevel, false)
+			s.wantResponses(want.Responses, "before the workers start")
+			s.finishUpgradeFrom(level)
 			_, err := s.API.Clean(s.ctx, wire.CleanRequest{}) // deletes every old file whose reference is not understood
 			s.must(err)
 
@@ -73,6 +71,7 @@ func TestStoredCourse_ContinuesAfterUpgrade(t *testing.T) {
 			s.writeWeek(recordedWeeks + 1) // it has new answers of the erased student too
 			s.wantAnswers(s.runSchedule(), recordedWeeks+1)
 			s.do("operator", "verify")
+			s.wantNoLoggedErrors()
 			s.wantTokens()
 		})
 	}

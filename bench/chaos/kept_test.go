@@ -58,10 +58,17 @@ func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 			s := newSiteOf(t, binary(t), Layout{Coordinators: 1, Workers: 2})
 			s.do("operator", "snapshot", "restore", path)
 			s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
+			var level int
+			_, err = fmt.Sscanf(filepath.Base(path), "level-%d.zip", &level)
+			s.must(err)
+			if level < wire.FeatureLevel {
+				s.finishUpgradeFrom(level)
+			}
 			got := withoutLaterRuns(s.contents(), had)
 			if d := cmp.Diff(withoutWording(had), withoutWording(got)); d != "" {
 				t.Errorf("the restored contents differ (-want +got):\n%s", d)
 			}
+			s.wantNoLoggedErrors()
 		})
 	}
 }

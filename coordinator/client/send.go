@@ -130,9 +130,7 @@ func (c *Client) sendOnce(ctx context.Context, addr string, k call, probeTimeout
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
-	if c.onTooOld != nil {
-		req.Header.Set(wire.HeaderFeatureLevel, strconv.Itoa(wire.FeatureLevel))
-	}
+	req.Header.Set(wire.HeaderFeatureLevel, strconv.Itoa(wire.FeatureLevel))
 	r, err := c.guarded(req, addr, probeTimeout)
 	if err != nil {
 		return nil, err

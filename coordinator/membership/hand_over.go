@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -80,7 +81,8 @@ func (n *Node) stepDownWhileStuck(ctx context.Context, h Health) {
 			continue
 		}
 		applied, waiting := n.Consensus.Backlog()
-		stuck := last.Update(term, applied, waiting || !n.Serves())
+		awaitsMigration := featurelevel.IsOutdated(n.State.Read().Level()) // the next leader would wait too
+		stuck := last.Update(term, applied, waiting || (!n.Serves() && !awaitsMigration))
 		reason := h.DiskFault()
 		if reason == nil && stuck > h.StuckAfter {
 			reason = fmt.Errorf("no log entry was applied for %v", h.StuckAfter)

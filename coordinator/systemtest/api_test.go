@@ -332,7 +332,7 @@ func TestAPI_RejectsBadRequestsWithCodeAndMessage(t *testing.T) {
 		{"POST", "/v1/jobs/plan", `{"spec":"name: x\nkind: graph\nstages: [{name: a, kind: noop, after: [b]}]\n"}`, 400, "b"},
 		{"POST", "/v1/jobs/none/stop", "{}", 404, "none"},
 		{"POST", "/v1/nodes/none/drain", "", 404, "none"},
-		{"POST", "/v1/nodes/none/register", "{}", 400, "session"},
+		{"POST", "/v1/nodes/none/register", "{}", 409, "too old"},
 		{"POST", "/v1/tasks/result", "{}", 404, "task"},
 		{"POST", "/v1/tasks/checkpoint", "{}", 404, "task"},
 		{"POST", "/v1/tasks/progress", "{}", 404, "task"},

@@ -4,7 +4,10 @@ import (
 	"net/http"
 	"strconv"
 
+	"cohort/coordinator/service"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // withFeatureLevel reports the cluster's feature level to clients that send their own level. Other requests, such as
@@ -16,4 +19,28 @@ func (a *api) withFeatureLevel(next http.Handler) http.Handler {
 		}
 		next.ServeHTTP(w, r)
 	})
+}
+
+// checkMigration returns an error that names the voters for which the migration of outdated data waits.
+func (a *api) checkMigration() error {
+	level := a.State.Read().Level()
+	if leader, _ := a.Consensus.Leader(); leader == "" || !featurelevel.IsOutdated(level) {
+		return nil
+	}
+	return wire.CheckMigration(level, featurelevel.Newest, a.Members.List())
+}
+
+// checkWorkerLevel refuses the registration of a worker that is older than the previous release.
+func checkWorkerLevel(r *http.Request, n *wire.Node) error {
+	level, err := strconv.Atoi(r.Header.Get(wire.HeaderFeatureLevel))
+	// The workers of level 29 report no level, but they are the first to run this version of a stage.
+	first := wire.Stage{Kind: stagekind.Cross, Code: stagekind.VersionAt(stagekind.Cross, featurelevel.SmallFolds)}
+	if err != nil && n.Runs(&first) {
+		level = featurelevel.SmallFolds
+	}
+	if level < featurelevel.Oldest {
+		return service.Conflict("worker %s is too old for this cluster, which needs release 1.%d or later: "+
+			"install the coordinators' release on the worker", n.ID, featurelevel.Oldest)
+	}
+	return nil
 }

@@ -35,6 +35,8 @@ func (a *api) noLeader() error {
 	reason := "no leader is known: an election is in progress, or too few coordinators are up"
 	if m := a.Election.Majority(); m != nil {
 		reason = m.Reason()
+	} else if err := a.checkMigration(); err != nil {
+		return err
 	}
 	return &wire.Error{Code: wire.CodeNoLeader, Message: reason}
 }
@@ -157,6 +159,9 @@ func (a *api) catchUp(r *http.Request, question string) (wire.ReadyReply, error)
 		return wire.ReadyReply{}, a.noLeader()
 	}
 	if !a.Consensus.CaughtUp() || a.State.AwaitIndex(ctx, ready.Index) != nil {
+		if err := a.checkMigration(); err != nil {
+			return wire.ReadyReply{}, err
+		}
 		return wire.ReadyReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: fmt.Sprintf(
 			"coordinator %s is behind: it has applied log entry %d, and the leader has applied entry %d", a.ID, a.State.Read().Index(), ready.Index)}
 	}

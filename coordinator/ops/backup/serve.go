@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/featurelevel"
 )
 
 // serveSnapshot streams everything that the cluster has acknowledged, except the content of blobs. The response
@@ -86,21 +87,12 @@ func (s *Service) ownBlobs() (all []string, err error) {
 func (s *Service) serveSaved(command wire.Number) route.Handler {
 	return route.JSON(func(r *http.Request, b wire.Backup) (wire.SubmitReply, error) {
 		s.Hold(0)
-		out, err := s.record(r.Context(), command, b)
+		out, err := s.Commit(r.Context(), command, wire.PutBackup{Backup: b})
 		if err != nil {
 			return wire.SubmitReply{}, err
 		}
 		return wire.SubmitReply{Index: out.Index}, nil
 	})
-}
-
-// record stores in the state that a backup was saved. It does nothing while the cluster's
-// feature level is too low, since coordinators of the previous release could not read the command.
-func (s *Service) record(ctx context.Context, command wire.Number, b wire.Backup) (wire.Outcome, error) {
-	if s.State.Read().Level() < command.Level() {
-		return wire.Outcome{}, nil
-	}
-	return s.Commit(ctx, command, wire.PutBackup{Backup: b})
 }
 
 // checkEmpty returns an error unless the state is empty: a snapshot must not replace anything that
@@ -157,6 +149,9 @@ func (s *Service) restore(
 	if err := next.Restore(f.Reader()); err != nil {
 		return reply, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
 	}
+	if err := s.migrate(next); err != nil {
+		return reply, err
+	}
 	if err := s.reapplyErasures(next); err != nil {
 		return reply, err
 	}
@@ -183,6 +178,14 @@ func (s *Service) restore(
 	}
 	s.Log.Info("a snapshot was restored", "index", index, "bytes", f.Size())
 	return wire.RestoreReply{Index: index, StateHash: v.Hash(), Contents: v.Contents()}, nil
+}
+
+// migrate raises an outdated feature level before the restored state is installed, so that no coordinator runs at that level.
+func (s *Service) migrate(restored *state.Store) error {
+	if !featurelevel.IsOutdated(restored.Read().Level()) {
+		return nil
+	}
+	return s.applyTo(restored, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.Newest})
 }
 
 // reapplyErasures applies this cluster's erasure requests to a restored state, which may still contain students who were

@@ -1,0 +1,60 @@
+package chaos
+
+import (
+	"encoding/json"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/cluster/consensus"
+)
+
+// keptHashes holds the hash of the state after each stored Raft log, by the path of its archive. The hashes never change. A new
+// archive's hash comes from running this test at the commit that has recorded the archive.
+const keptHashes = "testdata/replayed.json"
+
+// A coordinator that replays an old log must reach the state that its peers have reached with the old release.
+func TestStoredLogs_ReplayToRecordedHashes(t *testing.T) {
+	t.Parallel()
+	var want map[string]string
+	text, err := os.ReadFile(keptHashes)
+	if err == nil {
+		err = json.Unmarshal(text, &want)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	archives, err := filepath.Glob("testdata/*/level-*.tar.gz")
+	if err != nil || len(archives) < len(want) {
+		t.Fatalf("found %d archives, want %d (error: %v)", len(archives), len(want), err)
+	}
+	for _, archive := range archives {
+		name := strings.TrimPrefix(archive, "testdata/")
+		t.Run(name, func(t *testing.T) {
+			if got := replayWholeLog(t, archive); got != want[name] {
+				t.Errorf("hash after the replay = %s, want %q", got, want[name])
+			}
+		})
+	}
+}
+
+// replayWholeLog applies an archive's Raft log from its first entry, and returns the hash of the state.
+func replayWholeLog(t *testing.T, archive string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := unpackDirs(archive, dir); err != nil {
+		t.Fatal(err)
+	}
+	raftDir := filepath.Join(dir, "c1", "raft")
+	if err := os.RemoveAll(filepath.Join(raftDir, "snapshots")); err != nil {
+		t.Fatal(err)
+	}
+	replayed, err := consensus.OpenSurvivor(raftDir, false, nil, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer replayed.Close() //nolint:errcheck // read only
+	return replayed.State.Read().Hash()
+}
