@@ -49,7 +49,7 @@ func recordCourse(t *testing.T, release keptRelease) {
 
 	var want courseContents
 	want.ErasedVersion = s.runFirstWeeks()
-	want.Serving = s.eraseStudent()
+	want.Serving = s.eraseStudent(erasedStudent)
 	s.do("deploy", "start", fmt.Sprintf("%s@%d", served, want.Serving), "-q", "--p99", "0s", "--calibration", "0")
 	s.awaitVersion(want.Serving)
 	want.Predictions = s.predictions()
@@ -132,10 +132,10 @@ func (s *site) newestVersion() wire.ModelVersion {
 }
 
 // eraseStudent erases a student, and returns the version that was retrained without the student.
-func (s *site) eraseStudent() int {
+func (s *site) eraseStudent(student string) int {
 	s.t.Helper()
 	before := s.newestVersion().Version
-	s.do("student", "forget", erasedStudent, "--yes")
+	s.do("student", "forget", student, "--yes")
 	s.poll("the erasure of the old weights", func() bool {
 		erasures, err := s.API.Forgotten(s.ctx)
 		s.must(err)

@@ -29,6 +29,9 @@ const (
 	revokedToken   = "the-revoked-secret-in-a-kept-course"
 )
 
+// laterErasedStudent is erased after the upgrade.
+const laterErasedStudent = "pupil-03"
+
 func coursePath(level int, extension string) string {
 	return filepath.Join(keptCourses, fmt.Sprintf("level-%d.%s", level, extension))
 }
@@ -68,8 +71,11 @@ func TestStoredCourse_ContinuesAfterUpgrade(t *testing.T) {
 			s.do("model", "reproduce", fmt.Sprintf("%s@%d", served, want.Serving), "-q")
 			s.refused(5, "model", "verify", fmt.Sprintf("%s@%d", served, want.ErasedVersion))
 
-			s.writeWeek(recordedWeeks + 1) // it has new answers of the erased student too
-			s.wantAnswers(s.runSchedule(), recordedWeeks+1)
+			s.eraseStudent(laterErasedStudent)
+			s.refused(5, "model", "verify", fmt.Sprintf("%s@%d", served, want.Serving))
+
+			s.writeWeek(recordedWeeks + 1) // it has new answers of the erased students too
+			s.wantAnswers(s.runSchedule(), recordedWeeks+1, erasedStudent, laterErasedStudent)
 			s.do("operator", "verify")
 			s.wantNoLoggedErrors()
 			s.wantTokens()

@@ -96,13 +96,13 @@ func (s *site) writeWeek(week int) {
 }
 
 // wantAnswers checks that a job's dataset has exactly the newest revision of each answer of the given number of weeks,
-// except for the answers of the erased student.
-func (s *site) wantAnswers(job string, weeks int) {
+// except for the answers of the erased students.
+func (s *site) wantAnswers(job string, weeks int, erased ...string) {
 	s.t.Helper()
 	want := map[string]string{}
 	for week := 1; week <= weeks; week++ {
 		for _, r := range lakeWeek(week) {
-			if r.student != erasedStudent {
+			if !slices.Contains(erased, r.student) {
 				want[r.id] = fmt.Sprintf("%s %s %d;", r.item, r.skill, r.correct)
 			}
 		}

@@ -33,23 +33,27 @@ func TestStoredLogs_ReplayToRecordedHashes(t *testing.T) {
 	for _, archive := range archives {
 		name := strings.TrimPrefix(archive, "testdata/")
 		t.Run(name, func(t *testing.T) {
-			if got := replayWholeLog(t, archive); got != want[name] {
+			// An erasure has shortened the logs of the courses, and Raft has shortened the long log of level 3.
+			isWhole := strings.HasPrefix(name, "directories/") && !strings.HasSuffix(name, "/level-3.tar.gz")
+			if got := replayLog(t, archive, isWhole); got != want[name] {
 				t.Errorf("hash after the replay = %s, want %q", got, want[name])
 			}
 		})
 	}
 }
 
-// replayWholeLog applies an archive's Raft log from its first entry, and returns the hash of the state.
-func replayWholeLog(t *testing.T, archive string) string {
+// replayLog applies an archive's Raft log from its first entry or from its snapshot, and returns the hash of the state.
+func replayLog(t *testing.T, archive string, fromFirstEntry bool) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := unpackDirs(archive, dir); err != nil {
 		t.Fatal(err)
 	}
 	raftDir := filepath.Join(dir, "c1", "raft")
-	if err := os.RemoveAll(filepath.Join(raftDir, "snapshots")); err != nil {
-		t.Fatal(err)
+	if fromFirstEntry {
+		if err := os.RemoveAll(filepath.Join(raftDir, "snapshots")); err != nil {
+			t.Fatal(err)
+		}
 	}
 	replayed, err := consensus.OpenSurvivor(raftDir, false, nil, slog.New(slog.DiscardHandler))
 	if err != nil {
