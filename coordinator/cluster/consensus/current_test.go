@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
 )
 
@@ -14,7 +15,7 @@ func TestIsCurrent_IsFalseUntilRestartedLeaderHasReplayedItsLog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first, _ := overTCP(t, "c1", dir, true)
-	level(t, first, 3)
+	level(t, first, wire.FeatureLevel)
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ func TestIsCurrent_IsFalseUntilRestartedLeaderHasReplayedItsLog(t *testing.T) {
 	}
 	resume()
 	poll.Until(t, "a current state", func() bool { return again.IsCurrent(time.Minute) })
-	if got := again.state.Read().Level(); got != 3 {
-		t.Errorf("feature level = %d, want 3", got)
+	if got := again.state.Read().Level(); got != wire.FeatureLevel {
+		t.Errorf("feature level = %d, want %d", got, wire.FeatureLevel)
 	}
 }

@@ -58,8 +58,7 @@ func TestReadApplied_ReturnsEntriesInOrder(t *testing.T) {
 			from = append(from, e.Command.From)
 		}
 	}
-	// The first command has no client address, because releases at the lower feature level cannot read that field.
-	if len(from) != 2 || from[0] != "" || from[1] != "10.0.0.1" {
+	if len(from) != 2 || from[0] != "10.0.0.1" || from[1] != "10.0.0.1" {
 		t.Errorf("the commands came from %q", from)
 	}
 }
@@ -73,20 +72,20 @@ func TestCaughtUp_IsFalseAfterRestartUntilLeaderIsContacted(t *testing.T) {
 	if err := errors.Join(first.Enter(lead.Cluster()), lead.Admit(t.Context(), Member{Peer{"c2", at}, false})); err != nil {
 		t.Fatal(err)
 	}
-	level(t, lead, 3)
-	poll.Until(t, "c2 has the state", func() bool { return first.state.Read().Level() == 3 })
+	level(t, lead, wire.FeatureLevel)
+	poll.Until(t, "c2 has the state", func() bool { return first.state.Read().Level() == wire.FeatureLevel })
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
 	again, at := overTCP(t, "c2", dir, false)
-	if again.CaughtUp() || again.state.Read().Level() == 3 {
+	if again.CaughtUp() || again.state.Read().Level() == wire.FeatureLevel {
 		t.Error("c2 has caught up before it heard of a leader")
 	}
 	if err := lead.Admit(t.Context(), Member{Peer{"c2", at}, false}); err != nil {
 		t.Fatal(err)
 	}
 	poll.Until(t, "c2 has caught up", again.CaughtUp)
-	if got := again.state.Read().Level(); got != 3 || !lead.CaughtUp() {
+	if got := again.state.Read().Level(); got != wire.FeatureLevel || !lead.CaughtUp() {
 		t.Errorf("c2 has caught up to level %d; the leader: %t", got, lead.CaughtUp())
 	}
 }
@@ -96,7 +95,7 @@ func TestCaughtUp_IsFalseAfterRestartUntilLeaderIsContacted(t *testing.T) {
 func TestReadApplied_ReportsEntriesReplacedBySnapshotAsMissing(t *testing.T) {
 	t.Parallel()
 	lead, _ := overTCP(t, "c1", "", true)
-	level(t, lead, 2)
+	level(t, lead, wire.FeatureLevel)
 	for range 20 {
 		propose(t, lead)
 	}

@@ -42,7 +42,9 @@ func (l *log) fedSubmission(r fedRun) wire.SubmitJob {
 	register := slices.IndexFunc(s.Stages, func(s wire.Stage) bool { return s.Name == "register" })
 	stages := slices.Concat(s.Stages[:2], l.lifeOf(r.id))
 	stages[1].TrainingSkip = nil
-	stages[3].Facts = s.Stages[register].Facts
+	if l.s.Read().Level() >= featurelevel.RenamedPipelines { // the submissions of earlier logs have no facts
+		stages[3].Facts = s.Stages[register].Facts
+	}
 	j := wire.Job{ID: r.id, Name: name, Kind: "pipeline", Schedule: name}
 	if r.experiment {
 		j.Schedule = ""

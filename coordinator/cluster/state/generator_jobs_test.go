@@ -8,7 +8,6 @@ import (
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/periodic"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // drawJobFile returns the text of a job file. Pipelines with the same name build on each other.
@@ -164,7 +163,7 @@ register: {model: %s, promote: true, keep: 1}
 
 // startWaitingSchedule lets a schedule's first run succeed, and starts its second run, which may wait for more answers.
 func (g *generator) startWaitingSchedule() {
-	if g.view().Level() < featurelevel.QuietRuns || g.hasWaited { // finishing all jobs too often would hide their overlaps
+	if g.hasWaited { // finishing all jobs too often would hide their overlaps
 		return
 	}
 	name := g.drawJobName()

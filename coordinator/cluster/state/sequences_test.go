@@ -87,13 +87,13 @@ func numberFromEnv(t *testing.T, name string, fallback uint64) uint64 {
 	return n
 }
 
-// runSequence runs one sequence and returns its generator. The sequence starts at feature level 23, and finishes the
-// upgrade at a random step.
+// runSequence runs one sequence and returns its generator. The sequence starts at the previous release's level, and finishes
+// the upgrade at a random step.
 func runSequence(t *testing.T, seed uint64) *generator {
 	g := newGenerator(t, seed)
 	defer g.replicas.reportFailure()
 
-	g.bootstrap(featurelevel.ExactSnapshots - 1)
+	g.bootstrap(featurelevel.Oldest)
 	upgradeStep := g.random.IntN(sequenceSteps / 2)
 	for step := range sequenceSteps {
 		if step == upgradeStep {
