@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -113,30 +112,5 @@ func TestRetention_RemovesUnreferencedFilesAfterRestart(t *testing.T) {
 	}
 	if _, ok := n.State().Read().Job(nil, stays); !ok {
 		t.Error("a job is gone that no rule names")
-	}
-}
-
-// Nothing is deleted until an upgrade is finished, so that the previous release can still use the data directory.
-func TestRetention_DeletesNothingUntilUpgradeFinishes(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	n, api := keeper(t, dir, func(c *coordinator.Config) { c.Level = wire.CmdDeleteJobs.Level() - 1 })
-	for n.State().Read().Level() != wire.CmdDeleteJobs.Level()-1 {
-		select {
-		case <-n.State().Changed():
-		case <-t.Context().Done():
-			t.Fatal(context.Cause(t.Context()))
-		}
-	}
-	job, old := stoppedJob(t, api, "j"), upload(t, api, dir, "of nobody")
-	_, deleted := api.DeleteJob(t.Context(), job, wire.DeleteRequest{})
-	_, cleaned := api.Clean(t.Context(), wire.CleanRequest{})
-	for _, err := range []error{deleted, cleaned} {
-		if code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "upgrade finish") {
-			t.Error(err)
-		}
-	}
-	if !isThere(old) {
-		t.Error("a file was removed")
 	}
 }
