@@ -11,7 +11,7 @@ import (
 
 // If data.columns.updated names a column, the newest record of an answer replaces the older ones. If a filter drops that
 // record, the older records are dropped too. Otherwise an answer that was marked as invalid later would still count.
-// This file serves mappings without an ID, and feature levels below 27. Otherwise markers do that; see Reader.Mark.
+// This file serves mappings without an ID, and plans from below feature level 27. Otherwise markers do that; see Reader.Mark.
 
 const filteredRevisionReason = "a newer record of the answer is excluded by data.filter"
 

@@ -62,11 +62,10 @@ func (m *Mapper) splitNames(text string) []string {
 }
 
 // nameSkill records the name that an answer gives to a skill, unless a newer answer has named the skill. Among answers
-// at the same position, the name that sorts last wins, so that the order of the rows does not matter. If
-// m.FirstSkillNames is set, the first recorded name is kept instead.
+// at the same position, the name that sorts last wins, so that the order of the rows does not matter.
 func (m *Mapper) nameSkill(skill, text string, at Position) {
 	known := m.nameOf(skill)
-	if known != nil && (m.FirstSkillNames || at.Before(known.at)) {
+	if known != nil && at.Before(known.at) {
 		return
 	}
 	if known != nil && text == known.name { // fast path: the name is unchanged
@@ -113,9 +112,6 @@ func (m *Mapper) cleanSkillName(text string) string {
 // NoteEarlierAnswer records an answer of an earlier extraction that has already named the answer's skill. Older answers
 // that arrive late then do not rename the skill. It may be called before or after the rows are read.
 func (m *Mapper) NoteEarlierAnswer(skill string, at Position) {
-	if m.FirstSkillNames {
-		return
-	}
 	known := m.nameOf(skill)
 	switch {
 	case known == nil:

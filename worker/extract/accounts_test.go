@@ -48,20 +48,17 @@ func TestExtract_WarnsOfChangesInXAPIStatements(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var plan, last string
-			p.env.Commit = func(_ context.Context, made string) (string, bool, error) {
-				plan = made
-				return made, false, nil
-			}
+			var last string
+			p.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
 			for k, r := range runs {
 				broker.Send(t, "a", 0, fmt.Sprintf(`{"actor":{"account":{"homePage":%q,"name":"17"}},"verb":{"id":"evaluated"},`+
 					`"object":{"id":"q","objectType":%q},"result":{"success":true},"timestamp":%d}`, r.site, r.objectType, 1_700_000_000+k))
-				a := wire.Assignment{Previous: last, Stage: wire.Stage{Kind: stagekind.Extract, Settings: encoded, Code: r.code}}
+				stage := wire.Stage{Kind: stagekind.Extract, Settings: encoded, Code: r.code}
+				a := wire.Assignment{Level: wire.FeatureLevel, Previous: last, Stage: stage}
 				if !r.fresh {
-					a.Last = plan
-					a.Stage.Inputs = map[string]string{"base": last}
+					a.Stored = storedWith(last, encoded)
 				}
-				done, err := allTasks().Run(t.Context(), p.env, withLevel(a))
+				done, err := allTasks().Run(t.Context(), p.env, a)
 				if err != nil {
 					t.Fatal(err)
 				}

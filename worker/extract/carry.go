@@ -16,7 +16,6 @@ type carryRules struct {
 	hasRevisions   bool // see lake.Events.Revises
 	mayHaveExpired bool // see lake.Plan.KeepsMissing and storedMayWin
 	isTable        bool // the source has exactly the current form of each row
-	keepsRecords   bool // below feature level 27, only visible records are kept
 	bounds         table.Bounds
 	filters        *filterEdit
 	movedRows      map[rowKey]bool // see findMovedRows
@@ -46,10 +45,8 @@ func (r carryRules) carryStudent(stored, source []dataplane.Event, counts *carri
 	for _, key := range keys {
 		c := r.carryAnswer(before[key], now[key])
 		r.filters.apply(c.expired)
-		if !r.keepsRecords && slices.ContainsFunc(c.expired, isHidden) {
-			c.expired = nil
-		}
-		c = carried{backed: r.inScope(c.backed), expired: r.inScope(c.expired), markers: r.inScope(c.markers)}
+		c.backed = r.inScope(c.backed)
+		c.expired = r.inScope(c.expired)
 		counts.add(c, now[key])
 		if r.isTable || now[key].isOverwritten() {
 			counts.addReplaced(before[key], now[key])
@@ -143,7 +140,7 @@ func (r carryRules) carryRevision(c carried, stored []dataplane.Event, source an
 	}
 	switch {
 	case len(c.backed)+len(c.expired) > 0:
-	case r.keepsRecords && revision < newest[0].Updated && !slices.ContainsFunc(newest, isVisible):
+	case revision < newest[0].Updated && !slices.ContainsFunc(newest, isVisible):
 		c.backed = stored // the source's marker withdraws it, as in an increment
 	case source.isOverwritten() && !slices.ContainsFunc(newest, isVisible): // a filter excludes the answer's new form
 		marker := decision.NewMarker(&stored[0], decision.Withdrawn)
@@ -189,8 +186,7 @@ func newestRevision(records []dataplane.Event) (newest []dataplane.Event) {
 func (r carryRules) expiredSkills(stored, source []dataplane.Event) []dataplane.Event {
 	storedSkills := skillsOf(stored)
 	isNew := func(e dataplane.Event) bool { return isVisible(e) && !slices.Contains(storedSkills, skillOf(e)) }
-	hasNewFilters := r.keepsRecords && !r.filters.isUnchanged
-	if !hasNewFilters && slices.ContainsFunc(source, isNew) {
+	if r.filters.isUnchanged && slices.ContainsFunc(source, isNew) {
 		return nil
 	}
 	skills := skillsOf(source)
@@ -205,7 +201,7 @@ func hasEarliestTime(stored dataplane.Event, source []dataplane.Event) bool {
 
 // hideFiltered returns the stored records that the source has unchanged, but that a filter now excludes. It hides them.
 func (r carryRules) hideFiltered(stored, source []dataplane.Event) (hidden []dataplane.Event) {
-	if !r.keepsRecords || !slices.ContainsFunc(source, isHidden) {
+	if !slices.ContainsFunc(source, isHidden) {
 		return nil
 	}
 	unmatched := slices.Clone(source)
@@ -223,14 +219,9 @@ func (r carryRules) hideFiltered(stored, source []dataplane.Event) (hidden []dat
 	return hidden
 }
 
-// inScope removes the events that are outside the time range, in place. Below feature level 27, it also removes invisible events.
-func (r carryRules) inScope(events []dataplane.Event) []dataplane.Event {
-	return slices.DeleteFunc(events, func(e dataplane.Event) bool {
-		if decision.IsMarker(e.State) {
-			return !r.keepsRecords
-		}
-		return r.bounds.Excludes(e.Time) || (!r.keepsRecords && !isVisible(e))
-	})
+// inScope removes the records that are outside the time range, in place.
+func (r carryRules) inScope(records []dataplane.Event) []dataplane.Event {
+	return slices.DeleteFunc(records, func(e dataplane.Event) bool { return r.bounds.Excludes(e.Time) })
 }
 
 // add counts what remains of an answer.

@@ -70,7 +70,6 @@ func TestCarryStudent_KeepsWhatTheSourceDoesNotReplace(t *testing.T) {
 		"moved to the erased":    {rules: overwritten, stored: "moved - 2", source: "visible a 1", want: "moved - 2", isIrreproducible: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.rules.keepsRecords = true
 			c.rules.filters = &filterEdit{isUnchanged: true, passed: filterSets{nil}}
 			var counts carriedOver
 			got := c.rules.carryStudent(parseAnswer(t, c.stored), parseAnswer(t, c.source), &counts)

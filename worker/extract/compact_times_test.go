@@ -26,15 +26,20 @@ func (p compactTopic) send(times ...int) {
 	}
 }
 
-// run returns the UTC times of the dataset, and the result. input names the input that gets the last extraction, or is empty.
+// run returns the UTC times of the dataset, and the result. input is "base" to continue the last extraction,
+// "recorded" to reproduce it, or empty to start with stored.
 func (p compactTopic) run(code int, input string, stored *wire.StoredExtraction) (times []string, result extractResult) {
 	p.t.Helper()
-	a := wire.Assignment{Previous: p.last, Stored: stored, Stage: wire.Stage{Kind: stagekind.Extract, Settings: p.settings, Code: code}}
-	if input != "" {
-		a.Last = p.plan
+	a := p.assignment(code)
+	switch input {
+	case "base":
+		a.Stored = storedWith(p.last, p.settings)
+	case "recorded":
 		a.Stage.Inputs = map[string]string{input: p.last}
+	default:
+		a.Stored = stored
 	}
-	r, err := allTasks().Run(p.t.Context(), p.env, withLevel(a))
+	r, err := allTasks().Run(p.t.Context(), p.env, a)
 	if err != nil {
 		p.t.Fatal(err)
 	}

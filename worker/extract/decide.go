@@ -34,7 +34,7 @@ func decideAnswers(ctx context.Context, c *config, rows *reading) (answers, erro
 	}
 	records := rows.records
 	hasOtherRevisions := rows.earlier != nil && rows.earlier.RevisedBy != "" && rows.earlier.RevisedBy != c.format.RevisedBy
-	if c.keepsRecords && records.Revises && hasOtherRevisions && lacksRevisions(rows) {
+	if records.Revises && hasOtherRevisions && lacksRevisions(rows) {
 		return answers{}, task.Inputf("data.columns.updated: column %q has no value in any row, so earlier corrections would be undone. "+
 			"Check its spelling, or return to %q", c.format.RevisedBy, rows.earlier.RevisedBy)
 	}

@@ -35,7 +35,6 @@ func TestExtract_KeepsExpiredRecordsWhenDetailsAreMapped(t *testing.T) {
 	t.Parallel()
 	p := newTopicSeries(t)
 	var stored *wire.StoredExtraction
-	bases := map[string]string{} // the last extraction with each settings
 	run := func(firstTry settings.FirstTry, options settings.Options, want ...string) {
 		t.Helper()
 		var s wire.ExtractSettings
@@ -45,11 +44,9 @@ func TestExtract_KeepsExpiredRecordsWhenDetailsAreMapped(t *testing.T) {
 		encoded, err := json.Marshal(s)
 		p.mustSucceed(err)
 		stage := wire.Stage{Kind: stagekind.Extract, Settings: encoded, Code: currentVersion(stagekind.Extract)}
-		stage.Inputs = map[string]string{"base": bases[string(encoded)]}
 		r, err := allTasks().Run(t.Context(), p.env, wire.Assignment{Level: wire.FeatureLevel, Stored: stored, Stage: stage})
 		p.mustSucceed(err)
 		stored = &wire.StoredExtraction{Hash: r.Outputs["extraction"], Settings: encoded}
-		bases[string(encoded)] = stored.Hash
 		p.wantDetails(r, want...)
 	}
 	for k := range 3 {

@@ -34,10 +34,10 @@ func (b *stageRunner) extractDirAs(code int, s wire.ExtractSettings, base, last,
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	r, err = allTasks().Run(b.t.Context(), b.env, withLevel(wire.Assignment{
-		Task: wire.Task{ID: "job/extract/0", Attempt: 1}, At: 1_769_904_000_000, Last: last,
-		Stage: wire.Stage{Job: "job", Name: "extract", Kind: stagekind.Extract, Settings: text, Plan: committed, Inputs: map[string]string{"base": base}, Code: code},
-	}))
+	r, err = allTasks().Run(b.t.Context(), b.env, wire.Assignment{
+		Task: wire.Task{ID: "job/extract/0", Attempt: 1}, At: 1_769_904_000_000, Level: wire.FeatureLevel, Stored: storedWith(base, text),
+		Stage: wire.Stage{Job: "job", Name: "extract", Kind: stagekind.Extract, Settings: text, Plan: committed, Code: code},
+	})
 	return r, plan, err
 }
 

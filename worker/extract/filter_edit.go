@@ -37,7 +37,7 @@ func newFilterEdit(c *config, base *lake.Extraction, selects func([]dataplane.Ev
 		digest, old = c.describeFilters(c.start.filters)
 	}
 	return &filterEdit{
-		isUnchanged: c.keepsRecords && digest == c.format.FilterDigest, isDecidable: filtersImply(old, c.format.Filters),
+		isUnchanged: digest == c.format.FilterDigest, isDecidable: filtersImply(old, c.format.Filters),
 		old: old, current: c.format.Filters, passed: slices.Clone(base.PassedFilters), selects: selects,
 	}
 }

@@ -33,7 +33,6 @@ type topicRun struct {
 
 func newTopicPipeline(t *testing.T) *topicPipeline {
 	p := &topicPipeline{stageRunner: newStageRunner(t), broker: kafkatest.NewBroker(t), gates: settings.DefaultValidate()}
-	p.level = wire.FeatureLevel
 	p.at = 1_800_000_000_000
 	p.broker.Create(t, "a", 2)
 	p.settings.Columns = kafkatest.Columns()
@@ -45,8 +44,8 @@ func newTopicPipeline(t *testing.T) *topicPipeline {
 func (p *topicPipeline) assignment(kind stagekind.Kind, s any) wire.Assignment {
 	text, err := json.Marshal(s)
 	p.mustSucceed(err)
-	stage := wire.Stage{Kind: kind, Settings: text, Inputs: map[string]string{}, Code: stagekind.VersionAt(kind, p.level)}
-	return wire.Assignment{At: p.at, Level: p.level, Stage: stage}
+	stage := wire.Stage{Kind: kind, Settings: text, Inputs: map[string]string{}, Code: currentVersion(kind)}
+	return wire.Assignment{At: p.at, Level: wire.FeatureLevel, Stage: stage}
 }
 
 func (p *topicPipeline) extract(run topicRun) error {
@@ -61,9 +60,6 @@ func (p *topicPipeline) extract(run topicRun) error {
 	a.Cron = run.cron
 	a.Stage.Fresh = run.rereads
 	a.Stored = p.stored
-	if p.stored != nil {
-		a.Stage.Inputs["base"] = p.stored.Hash
-	}
 	r, err := allTasks().Run(p.t.Context(), p.env, a)
 	if err != nil {
 		return err

@@ -6,9 +6,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"cohort/coordinator/stagekind"
-	"cohort/coordinator/wire"
 )
 
 // A space after the student does not affect the result, but keeps a row from being read by column.
@@ -24,7 +21,7 @@ func TestImport_ColumnsGiveTheSameResultAsRows(t *testing.T) {
 			}
 			fmt.Fprintf(&log, "ann%s,p1,s1,1,%s\n", space, last)
 			var err error
-			if results[n], err = newStageRunner(t).importAs(stagekind.VersionAt(stagekind.Import, wire.FeatureLevel), log.String()); err != nil {
+			if results[n], err = newStageRunner(t).importIn2026(log.String()); err != nil {
 				t.Fatal(err)
 			}
 		}

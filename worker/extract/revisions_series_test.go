@@ -65,7 +65,6 @@ func newRevisedSeries(t *testing.T, kind, updated string) *revisedSeries {
 	columns.ID = "id"
 	columns.Updated = updated
 	p := &revisedSeries{stageRunner: newStageRunner(t), settings: lakeSettings(t, columns)}
-	p.level = wire.FeatureLevel
 	p.env.Progress = func(wire.Progress) {}
 	p.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
 	if kind == "kafka" {
@@ -98,8 +97,8 @@ func (p *revisedSeries) encode(v any) []byte {
 }
 
 func (p *revisedSeries) assignment(kind stagekind.Kind, s any, inputs map[string]string) wire.Assignment {
-	stage := wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: p.encode(s), Inputs: inputs, Code: stagekind.VersionAt(kind, p.level)}
-	return wire.Assignment{At: 1000 * (termStart + 100*86400), Level: p.level, Previous: p.validated, Stage: stage}
+	stage := wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: p.encode(s), Inputs: inputs, Code: currentVersion(kind)}
+	return wire.Assignment{At: 1000 * (termStart + 100*86400), Level: wire.FeatureLevel, Previous: p.validated, Stage: stage}
 }
 
 func (p *revisedSeries) extraction() wire.Assignment {

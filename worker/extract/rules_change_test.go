@@ -31,11 +31,11 @@ const (
 // topicSeries runs successive extractions of a Kafka topic.
 type topicSeries struct {
 	*stageRunner
-	broker     *kafkatest.Broker
-	settings   json.RawMessage
-	sent       int
-	at         int64  // time of the next run
-	last, plan string // extraction and plan of the last run
+	broker   *kafkatest.Broker
+	settings json.RawMessage
+	sent     int
+	at       int64  // time of the next run
+	last     string // extraction of the last run
 }
 
 func newTopicSeries(t *testing.T) *topicSeries {
@@ -53,11 +53,13 @@ func newTopicSeries(t *testing.T) *topicSeries {
 	if p.settings, err = json.Marshal(s); err != nil {
 		t.Fatal(err)
 	}
-	p.env.Commit = func(_ context.Context, made string) (string, bool, error) {
-		p.plan = made
-		return made, false, nil
-	}
+	p.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
 	return p
+}
+
+func (p *topicSeries) assignment(code int) wire.Assignment {
+	stage := wire.Stage{Kind: stagekind.Extract, Settings: p.settings, Code: code}
+	return wire.Assignment{At: p.at, Level: wire.FeatureLevel, Previous: p.last, Stage: stage}
 }
 
 // extract sends one answer with the given schema, runs the given version of the stage, and returns its warnings.
@@ -65,11 +67,11 @@ func (p *topicSeries) extract(schemaID byte, code int, fresh bool) []string {
 	p.t.Helper()
 	p.sent++
 	p.broker.Send(p.t, "a", 0, fmt.Sprintf("\x00\x00\x00\x00%c"+`{"user":"u","problem":"p","skill":"s","correct":1,"time":%d}`, schemaID, 1_700_000_000_000+p.sent*60_000))
-	a := wire.Assignment{At: p.at, Previous: p.last, Stage: wire.Stage{Kind: stagekind.Extract, Settings: p.settings, Code: code}}
+	a := p.assignment(code)
 	if !fresh {
-		a.Last, a.Stage.Inputs = p.plan, map[string]string{"base": p.last}
+		a.Stored = storedWith(p.last, p.settings)
 	}
-	r, err := allTasks().Run(p.t.Context(), p.env, withLevel(a))
+	r, err := allTasks().Run(p.t.Context(), p.env, a)
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -88,7 +90,7 @@ func TestExtract_WarnsIfCorrectedRulesGiveOtherEvents(t *testing.T) {
 		fresh  bool
 		want   string
 	}
-	for name, runs := range map[string][]run{ // the first run uses the previous release's rules
+	for name, runs := range map[string][]run{ // the first run uses old reading rules
 		"unaffected": {{plainSchema, false, ""}, {plainSchema, false, ""}, {plainSchema, false, ""}, {plainSchema, true, ""}},
 		"misread before the upgrade": {
 			{localSchema, false, ""},

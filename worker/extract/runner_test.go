@@ -34,12 +34,11 @@ func allTasks() task.Table {
 
 // stageRunner runs stages on a blob store in memory.
 type stageRunner struct {
-	t     *testing.T
-	env   task.Env
-	log   bytes.Buffer
-	seen  []wire.Progress
-	at    int64 // time of the run, Unix milliseconds
-	level int   // feature level of the runs of a topicPipeline or a revisedSeries
+	t    *testing.T
+	env  task.Env
+	log  bytes.Buffer
+	seen []wire.Progress
+	at   int64 // time of the run, Unix milliseconds
 }
 
 func newStageRunner(t *testing.T) *stageRunner {
@@ -70,13 +69,12 @@ func (b *stageRunner) run(kind stagekind.Kind, settings any, inputs map[string]s
 // currentVersion returns the version of a stage at the newest feature level.
 func currentVersion(kind stagekind.Kind) int { return stagekind.VersionAt(kind, featurelevel.Newest) }
 
-// withLevel gives an assignment the highest feature level at which a cluster creates stages of its version.
-func withLevel(a wire.Assignment) wire.Assignment {
-	a.Level = featurelevel.Newest
-	for stagekind.VersionAt(a.Stage.Kind, a.Level) > a.Stage.Code {
-		a.Level--
+// storedWith returns the value of wire.Assignment.Stored for an extraction with these settings, or nil if hash is empty.
+func storedWith(hash string, settings json.RawMessage) *wire.StoredExtraction {
+	if hash == "" {
+		return nil
 	}
-	return a
+	return &wire.StoredExtraction{Hash: hash, Settings: settings}
 }
 
 // runAs runs the given version of a stage.
@@ -87,10 +85,10 @@ func (b *stageRunner) runAs(code int, kind stagekind.Kind, settings any, inputs 
 	}
 	ctx, cancel := context.WithTimeout(b.t.Context(), stageTimeout)
 	defer cancel()
-	return allTasks().Run(ctx, b.env, withLevel(wire.Assignment{
-		Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: b.at,
+	return allTasks().Run(ctx, b.env, wire.Assignment{
+		Task: wire.Task{ID: "job/stage/0", Attempt: 1}, At: b.at, Level: featurelevel.Newest,
 		Stage: wire.Stage{Job: "job", Name: "stage", Kind: kind, Settings: text, Inputs: inputs, Code: code},
-	}))
+	})
 }
 
 const events = "user,problem,skill,correct,time\n" +

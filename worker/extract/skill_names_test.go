@@ -8,7 +8,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -26,9 +25,9 @@ func TestExtract_GivesARenamedSkillItsNewestName(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	expect := func(want map[string]string, code int, base, lastPlan string) (extraction, plan string) {
+	expect := func(want map[string]string, base, lastPlan string) (extraction, plan string) {
 		t.Helper()
-		r, plan, err := b.extractDirAs(code, s, base, lastPlan, "")
+		r, plan, err := b.extractDir(s, base, lastPlan, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,17 +36,15 @@ func TestExtract_GivesARenamedSkillItsNewestName(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := cmp.Diff(want, e.SkillNames); d != "" {
-			t.Errorf("stage version %d, base %q (-want +got):\n%s", code, base, d)
+			t.Errorf("base %q (-want +got):\n%s", base, d)
 		}
 		return r.Outputs["extraction"], plan
 	}
 	write("a.csv", "ann,p1,s1,Draft,1,10\nann,p2,s1,Sums,1,30\nann,p3,s2,Lines,0,40\n")
-	expect(map[string]string{"s1": "Draft", "s2": "Lines"}, checkedRules, "", "")
-	current := currentVersion(stagekind.Extract)
-	base, plan := expect(map[string]string{"s1": "Sums", "s2": "Lines"}, current, "", "")
+	base, plan := expect(map[string]string{"s1": "Sums", "s2": "Lines"}, "", "")
 
 	write("b.csv", "bob,p1,s1,Draft,1,20\nbob,p3,s2,Angles,1,50\n") // the answer on s1 arrives late
 	want := map[string]string{"s1": "Sums", "s2": "Angles"}
-	expect(want, current, base, plan)
-	expect(want, current, "", "")
+	expect(want, base, plan)
+	expect(want, "", "")
 }

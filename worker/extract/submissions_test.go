@@ -28,7 +28,7 @@ func (b *stageRunner) readQuizzes(kind stagekind.Kind, level int, quizzes ...str
 	text, err := json.Marshal(wire.ImportSettings{Name: "quizzes", Columns: columns})
 	b.mustSucceed(err)
 	stage := wire.Stage{Kind: kind, Code: stagekind.VersionAt(kind, level), Settings: text, Inputs: map[string]string{"events": b.put(string(log))}}
-	r, err := allTasks().Run(b.t.Context(), b.env, wire.Assignment{Level: level, Stage: stage})
+	r, err := allTasks().Run(b.t.Context(), b.env, wire.Assignment{Level: featurelevel.Newest, Stage: stage})
 	b.mustSucceed(err)
 	return r.Outputs
 }
@@ -42,12 +42,16 @@ func (b *stageRunner) submissionsOf(dataset string) (submissions []string) {
 	return submissions
 }
 
-// Earlier stage versions must keep their order, or their models could not be reproduced.
+// Old reading rules must keep their order, or their models could not be reproduced.
 func TestSubmissions_AreOrderedFromTheirLevelOn(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	for level, want := range map[int]bool{featurelevel.OrderedSubmissions - 1: false, featurelevel.Newest: true} {
-		for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
+		kinds := []stagekind.Kind{stagekind.Extract}
+		if level == featurelevel.Newest { // an import has no old rules
+			kinds = append(kinds, stagekind.Import)
+		}
+		for _, kind := range kinds {
 			forward := b.readQuizzes(kind, level, "a", "b")
 			backward := b.readQuizzes(kind, level, "b", "a")
 			if got := forward["dataset"] == backward["dataset"]; got != want {

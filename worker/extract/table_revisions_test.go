@@ -24,7 +24,7 @@ func TestCarryStudent_CountsSecondTriesInATable(t *testing.T) {
 			row := first
 			row.Time = c.time
 			row.Correct = c.correct
-			rules := carryRules{isTable: true, keepsRecords: true, filters: &filterEdit{}}
+			rules := carryRules{isTable: true, filters: &filterEdit{}}
 			var counts carriedOver
 			rules.carryStudent([]dataplane.Event{first}, []dataplane.Event{row}, &counts)
 			if got := counts.revisions.Changed; got != c.changed {

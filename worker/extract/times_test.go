@@ -21,8 +21,8 @@ import (
 	"cohort/dataplane/table/logtest"
 )
 
-// importAs imports a log with the given version of the stage. The run's time is in February 2026.
-func (b *stageRunner) importAs(code int, log string) (d importResult, err error) {
+// importIn2026 imports a log. The run's time is in February 2026.
+func (b *stageRunner) importIn2026(log string) (d importResult, err error) {
 	b.t.Helper()
 	s := importSettings()
 	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
@@ -30,9 +30,9 @@ func (b *stageRunner) importAs(code int, log string) (d importResult, err error)
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	r, err := allTasks().Run(b.t.Context(), b.env, withLevel(wire.Assignment{At: 1_769_904_000_000, Stage: wire.Stage{
-		Kind: stagekind.Import, Settings: text, Inputs: map[string]string{"events": b.put(log)}, Code: code,
-	}}))
+	r, err := allTasks().Run(b.t.Context(), b.env, wire.Assignment{At: 1_769_904_000_000, Level: wire.FeatureLevel, Stage: wire.Stage{
+		Kind: stagekind.Import, Settings: text, Inputs: map[string]string{"events": b.put(log)}, Code: currentVersion(stagekind.Import),
+	}})
 	if err != nil {
 		return d, err
 	}
@@ -49,8 +49,7 @@ func TestImport_DropsImplausibleTimestamps(t *testing.T) {
 	log := names + "ann,p1,s1,1,2026-01-05 10:00:00\nann,p2,s1,1,2026-01-05 10:01:00\nann,p3,s1,0,2026-01-06 10:00:00\nann,p4,s1,1,2026-01-06 10:01:00\n" +
 		"bob,p1,s1,1,2026-01-07 10:00:00\nbob,p1,s1,1,2026-01-07 10:00:00\nbob,p2,s2,1,1970-01-01 00:03:10\nann,p5,s1,1,1980-01-01 00:00:10\ncy,p1,s1,1,2062-01-01 00:00:00\n"
 	b := newStageRunner(t)
-	current := currentVersion(stagekind.Import)
-	d, err := b.importAs(current, log)
+	d, err := b.importIn2026(log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,14 +61,11 @@ func TestImport_DropsImplausibleTimestamps(t *testing.T) {
 	if diff := cmp.Diff(want, d.LeftOut); diff != "" || d.Events != 5 || d.Students != 2 || d.Skills != 1 || d.From != "2026-01-05T10:00:00Z" || d.To != "2026-01-07T10:00:00Z" {
 		t.Errorf("%+v %s", d, diff)
 	}
-	if d, err := b.importAs(timeRules-1, log); err != nil || d.Events != 8 {
-		t.Errorf("by the rules before: %+v, %v", d, err)
-	}
-	d, err = b.importAs(current, names+"ann,p1,s1,1,1\nann,p2,s1,1,2\nann,p3,s1,1,1767607200\n")
+	d, err = b.importIn2026(names + "ann,p1,s1,1,1\nann,p2,s1,1,2\nann,p3,s1,1,1767607200\n")
 	if err != nil || d.Events != 3 || len(d.Warnings) != 1 {
 		t.Errorf("numbers that give an order: %+v, %v", d, err)
 	}
-	_, err = b.importAs(current, names+"ann,p1,s1,1,2026-02-05 10:00:00\n")
+	_, err = b.importIn2026(names + "ann,p1,s1,1,2026-02-05 10:00:00\n")
 	if err == nil || !strings.Contains(err.Error(), "row 2") || !strings.Contains(err.Error(), "later than the run") {
 		t.Errorf("only answers of the future: %v", err)
 	}

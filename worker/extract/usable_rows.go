@@ -11,7 +11,7 @@ import (
 // addsUsableRows returns the value of lake.Extraction.AddsUsableRows for a new extraction. A run that adds no row, such as a retry,
 // keeps the value of its base.
 func addsUsableRows(ctx context.Context, c *config, e *lake.Extraction) (bool, error) {
-	if !c.levels.unusableRows || c.start.base == "" {
+	if c.start.base == "" {
 		return false, nil
 	}
 	base, err := lake.ReadExtraction(ctx, c.env.Blobs, c.start.base)

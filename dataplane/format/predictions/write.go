@@ -13,7 +13,7 @@ import (
 )
 
 // Write writes answers as a stream. The output is deterministic, and is smaller if each student's answers are
-// consecutive. The stream has no IDs, so releases below feature level 19 can read it.
+// consecutive. The stream has no IDs.
 func Write(w io.Writer, answers iter.Seq[Answer]) error { return Piece{Count: 1}.Write(w, answers) }
 
 // WriteWithIDs is like Write, but also stores each answer's ID.

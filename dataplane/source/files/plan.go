@@ -49,8 +49,7 @@ type lakePlan struct {
 	Earlier dirs     `json:"earlier,omitempty"`
 	// Skipped counts the files that existed but were not read.
 	Skipped []lake.SkippedFiles `json:"skipped,omitempty"`
-	// Hashed is set if some names were replaced by their hashes to hide an erased student's ID. Releases below feature
-	// level 15 reject a plan with this field, and so cannot mistake a hash for a name.
+	// Hashed is set if some names were replaced by their hashes to hide an erased student's ID.
 	Hashed bool `json:"hashed,omitempty"`
 }
 

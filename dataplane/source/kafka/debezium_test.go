@@ -1,6 +1,7 @@
 package kafka_test
 
 import (
+	"bytes"
 	"io"
 	"net/http"
 	"strings"
@@ -61,15 +62,20 @@ func TestRead_SkipsDeleteEvents(t *testing.T) {
 		b.Create(t, topic, 1)
 		b.Send(t, topic, 0, c.value)
 		s := kafkatest.Open(t, settings.Kafka{Brokers: b.Brokers, Topics: []string{topic}, Registry: spec})
-		old := kafkatest.Plan(t, s, nil)
-		s.ReadsChanges = true
-		if got := outcomeOf(kafkatest.Read(t, s, kafkatest.Plan(t, s, nil)).Stats); got != c.want {
+		plan := kafkatest.Plan(t, s, nil)
+		old := asOldPlan(plan)
+		if got := outcomeOf(kafkatest.Read(t, s, plan).Stats); got != c.want {
 			t.Errorf("%s: got %q, want %q", topic, got, c.want)
 		}
 		if got := outcomeOf(kafkatest.Read(t, s, old).Stats); got != c.wantOfOldPlan {
 			t.Errorf("%s with an old plan: got %q, want %q", topic, got, c.wantOfOldPlan)
 		}
 	}
+}
+
+// asOldPlan returns a plan as it was stored below feature level 26.
+func asOldPlan(plan []byte) []byte {
+	return bytes.Replace(plan, []byte(`,"reads_changes":true`), nil, 1)
 }
 
 func TestRead_RejectsOnlyRecordsWithUnsupportedSchema(t *testing.T) {
@@ -87,7 +93,6 @@ func TestRead_RejectsOnlyRecordsWithUnsupportedSchema(t *testing.T) {
 	b.Send(t, "a", 0, withSchema(protobufID, "x"), withSchema(77, "x"), avroAttempt(t, 0))
 	topic := settings.Kafka{Brokers: b.Brokers, Topics: []string{"a"}, Registry: spec}
 	s := kafkatest.Open(t, topic)
-	s.ReadsChanges = true
 	plan := kafkatest.Plan(t, s, nil)
 	got := kafkatest.Read(t, s, plan)
 	if len(got.Events) != 1 || len(got.Rejects) != 2 {

@@ -36,8 +36,6 @@ type Source struct {
 	// RecordsGaps is true if the caller keeps a record of each Gap. Plan then skips deleted offsets, as with AcceptGap. It also
 	// returns the current offsets if there is nothing new, so that the next gap can be measured from every extraction.
 	RecordsGaps bool
-	// ReadsChanges makes new plans skip delete events, and reject single records whose schema is not supported.
-	ReadsChanges bool
 
 	brokers []string
 	client  *kgo.Client

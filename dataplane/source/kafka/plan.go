@@ -23,7 +23,8 @@ import (
 // equal bytes.
 type kafkaPlan struct {
 	Topics []kafkaTopic `json:"topics"`
-	// ReadsChanges is Source.ReadsChanges. The plan keeps it, so that a reproduction reads the same events.
+	// ReadsChanges makes Read skip delete events, and reject single records whose schema is not supported. Plans from below feature
+	// level 26 lack it, so that their reproduction reads the same events.
 	ReadsChanges bool `json:"reads_changes,omitempty"`
 }
 
@@ -124,7 +125,7 @@ func (k *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 	if err != nil || (!more && !k.RecordsGaps) {
 		return last, false, err
 	}
-	next.ReadsChanges = k.ReadsChanges
+	next.ReadsChanges = true
 	raw, err := json.Marshal(next)
 	return raw, more, err
 }

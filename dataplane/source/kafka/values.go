@@ -28,7 +28,7 @@ type valueReader struct {
 	registry *schemaRegistry          // nil if no registry is configured
 	rules    schema.Rules
 
-	readsChanges bool // see Source.ReadsChanges
+	readsChanges bool // see kafkaPlan.ReadsChanges
 }
 
 // withNames returns a copy of the reader that extracts the columns with exactly these names. Below feature level 10, Kafka Connect

@@ -145,7 +145,8 @@ func TestKafka_DecodesValuesWithSchemaRegistry(t *testing.T) {
 	kafkatest.Refused(t, open(web).Read(t.Context(), p, k.Reader(kafkatest.Columns())), "source.kafka.registry.url", "does not point to a schema registry")
 
 	b.Send(t, "a", 0, withSchema(protobufID, "x"))
-	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, p), k.Reader(kafkatest.Columns())), "kafka a", "Protobuf, which is not supported", "Avro")
+	old := asOldPlan(kafkatest.Plan(t, s, p))
+	kafkatest.Refused(t, s.Read(t.Context(), old, k.Reader(kafkatest.Columns())), "kafka a", "Protobuf, which is not supported", "Avro")
 }
 
 func TestSchemaRegistry_TrustsBrokersCA(t *testing.T) {

@@ -2,9 +2,7 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -18,9 +16,6 @@ type pgIncompleteRange struct {
 	rows, left int64 // rows were planned for this range, and left of them are unchanged
 	others     int64 // number of rows in the range that are not in the plan
 }
-
-// hasDeletedRows reports whether more rows are missing than updates can explain.
-func (r pgIncompleteRange) hasDeletedRows() bool { return r.left+r.others < r.rows }
 
 const (
 	pgNamedRanges = 3
@@ -63,14 +58,10 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 		text = append(text, fmt.Sprintf("and more rows in %d other ranges", more))
 	}
 	changes := fmt.Sprintf("%d planned rows were changed or deleted after the extraction was planned: %s", missing, strings.Join(text, "; "))
-	if s.acceptsChangesSince(plan) {
-		return &dataplane.InputError{File: t.name, Text: changes + ". The next run reads the current rows", Expired: true}
+	if s.mayLagBehind(plan) {
+		return s.changedError(t.name, changes)
 	}
-	err = s.changedError(t.name, changes+". Run the extraction again; if rows are meant to change, "+pgFullHint)
-	if fault, ok := errors.AsType[*dataplane.InputError](err); ok {
-		fault.Expired = slices.ContainsFunc(short, pgIncompleteRange.hasDeletedRows)
-	}
-	return err
+	return &dataplane.InputError{File: t.name, Text: changes + ". The next run reads the current rows", Expired: true}
 }
 
 // findIncomplete finds the ranges in which planned rows are missing.

@@ -37,7 +37,7 @@ GRANT SELECT (xmin, id, mail, "userId", skill, "a + b", "Score", day, clock) ON 
 	}
 	servers.Execute(t, c, `UPDATE bonus SET "Points" = 2`)
 	_, _, err := p.src.Plan(t.Context(), p.last)
-	mustBeInput(t, err, "joined table")
+	mustBeChanged(t, err)
 
 	p = newPuller(t, reader, settings.Postgres{Table: "App.Attempt"})
 	p.columns = columns

@@ -24,15 +24,7 @@ func (t *pgTarget) contentSQL(watched []string) string {
 	return fmt.Sprintf(`hashtextextended(ROW(%s)::text COLLATE "C", 0)`, strings.Join(append(names, t.key), ", "))
 }
 
-// checkContent returns an error if the values of previously extracted rows have changed.
-func (s *pgSession) checkContent(t *pgTarget, sum *pgSummary, before *pgPlan) error {
-	if before == nil || before.Content == "" || sum.oldContent == "" || sum.oldContent == before.Content {
-		return nil
-	}
-	const text = "the values of previously extracted rows have changed, probably in a joined table"
-	if s.p.RowsMayChange { // the worker rereads the rows by itself, as soon as a standby has caught up
-		return s.changedError(t.name, text)
-	}
-	return s.changedError(t.name, text+". To read all rows again, run the job once with --set fresh=true, which discards the stored "+
-		"answers that the source no longer has; if values are meant to change, "+pgFullHint)
+// hasOtherContent reports whether the values of the rows that a plan covers have changed.
+func (sum *pgSummary) hasOtherContent(plan *pgPlan) bool {
+	return plan.Content != "" && sum.oldContent != "" && sum.oldContent != plan.Content
 }

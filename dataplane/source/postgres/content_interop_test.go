@@ -29,7 +29,7 @@ FROM generate_series(0, 119) k; CREATE VIEW named AS `+query)
 			p.pull(3)
 			servers.Execute(t, c, "UPDATE skills SET name = name || '+' WHERE skill = (SELECT skill FROM attempts WHERE id = 1)")
 			_, _, err := p.src.Plan(t.Context(), p.last)
-			mustBeInput(t, err, "joined table", "fresh=true, which discards the stored answers")
+			mustBeChanged(t, err)
 		})
 	}
 }

@@ -116,7 +116,7 @@ func (s *pgSession) summarizeAll(ctx context.Context) (plan pgFullPlan, err erro
 		return plan, fmt.Errorf("%s: cannot parse the server's counts", t.name)
 	}
 	sum.And(sum, new(big.Int).SetUint64(math.MaxUint64))
-	return pgFullPlan{Version: pgFullVersion, Source: t.id.Source, Rows: rows, Sum: sum.Uint64(), RowSecurity: s.p.plansRowSecurity()}, nil
+	return pgFullPlan{Version: pgFullVersion, Source: t.id.Source, Rows: rows, Sum: sum.Uint64(), RowSecurity: s.p.rowSecurity != ""}, nil
 }
 
 // hashSQL returns the SQL for the hash of a row's content. It covers all columns that the user may read.

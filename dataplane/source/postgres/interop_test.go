@@ -97,11 +97,20 @@ func (p *puller) pull(want int) []dataplane.Event {
 	if want >= 0 && len(events) != want {
 		p.t.Fatalf("%d events, want %d", len(events), want)
 	}
+	p.release()
 	p.last = plan
 	for _, e := range events {
 		p.ids = append(p.ids, e.ID)
 	}
 	return events
+}
+
+// release ends the snapshot of the last plan, as the end of a task's attempt does.
+func (p *puller) release() {
+	p.t.Helper()
+	if err := p.src.Close(); err != nil {
+		p.t.Fatalf("close: %v", err)
+	}
 }
 
 // full returns the event ids of a full extraction.
@@ -121,6 +130,14 @@ func mustBeInput(t *testing.T, err error, want ...string) {
 		t.Fatalf("%v is no InputError", err)
 	}
 	saysOnly(t, err, want...)
+}
+
+// mustBeChanged checks that a plan's error asks for a reread.
+func mustBeChanged(t *testing.T, err error) {
+	t.Helper()
+	if !errors.Is(err, postgres.ErrRowsChanged) {
+		t.Fatalf("got %v, want %v", err, postgres.ErrRowsChanged)
+	}
 }
 
 func saysOnly(t *testing.T, err error, want ...string) {
@@ -377,6 +394,7 @@ func plannedRowsThatChanged(t *testing.T, url string) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			p.release()
 			servers.Execute(t, c, test.sql)
 			_, _, err = p.read(plan)
 			mustBeInput(t, err, append(test.want, "public.attempts")...)
@@ -390,6 +408,7 @@ func plannedRowsThatChanged(t *testing.T, url string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		p.release()
 		servers.Execute(t, c, "UPDATE attempts SET id = id WHERE false; DELETE FROM attempts WHERE id = 0")
 		servers.LoadAttempts(t, c, "attempts", 1, 5)
 		servers.LoadAttempts(t, c, "attempts", 200, 5)
@@ -403,13 +422,13 @@ func earlierRowsThatChanged(t *testing.T, url string) {
 	c := servers.ConnectPostgres(t, url)
 	for name, test := range map[string]struct {
 		sql  string
-		want []string
+		want []string // in the error; nil if the table is reread
 	}{
-		"updated":   {"UPDATE attempts SET ms = 1 WHERE id IN (25, 26)", []string{"of 100 previously extracted rows, only 98 are unchanged"}},
-		"deleted":   {"DELETE FROM attempts WHERE id = 1", []string{"99 are unchanged"}},
-		"emptied":   {"TRUNCATE attempts", []string{"0 are unchanged", "truncated or rewritten"}},
+		"updated":   {"UPDATE attempts SET ms = 1 WHERE id IN (25, 26)", nil},
+		"deleted":   {"DELETE FROM attempts WHERE id = 1", nil},
+		"emptied":   {"TRUNCATE attempts", nil},
 		"recreated": {"DROP TABLE attempts; " + servers.AttemptsTable, []string{"dropped and recreated"}},
-		"rewritten": {"ALTER TABLE attempts ALTER ms TYPE bigint", []string{"0 are unchanged", "truncated or rewritten"}},
+		"rewritten": {"ALTER TABLE attempts ALTER ms TYPE bigint", nil},
 		"retyped":   {"ALTER TABLE attempts ALTER id DROP IDENTITY; ALTER TABLE attempts ALTER id TYPE numeric", []string{"the key was id (bigint) in the last plan, and is id (numeric)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -419,6 +438,10 @@ func earlierRowsThatChanged(t *testing.T, url string) {
 			p.pull(100)
 			servers.Execute(t, c, test.sql)
 			_, _, err := p.src.Plan(t.Context(), p.last)
+			if test.want == nil {
+				mustBeChanged(t, err)
+				return
+			}
 			mustBeInput(t, err, append(test.want, "public.attempts", "extract it in full again")...)
 		})
 	}
@@ -437,7 +460,7 @@ func earlierRowsThatChanged(t *testing.T, url string) {
 			t.Fatal(err)
 		}
 		_, _, err = p.src.Plan(t.Context(), forged)
-		mustBeInput(t, err, "previously extracted rows have changed", "extract it in full again")
+		mustBeChanged(t, err)
 		plan["xmax"] = 1 << 40
 		if forged, err = json.Marshal(plan); err != nil {
 			t.Fatal(err)

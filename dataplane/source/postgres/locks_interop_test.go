@@ -103,6 +103,7 @@ func expectEvents(t *testing.T, p *puller, plan json.RawMessage, want int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	p.release()
 	if len(events) != want {
 		t.Errorf("got %d events, want %d", len(events), want)
 	}

@@ -23,7 +23,7 @@ type pgPlan struct {
 	Last   string    `json:"last"`             // greatest key among the new rows
 	// Content is like Sum, but adds up the hashes from contentSQL. It is empty if they were not computed.
 	Content string `json:"content,omitempty"`
-	// RowSecurity is true if row-level security applied; see Source.RecordsRowSecurity.
+	// RowSecurity is true if row-level security applied.
 	RowSecurity bool `json:"row_security,omitempty"`
 }
 

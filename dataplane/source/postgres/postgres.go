@@ -21,17 +21,11 @@ const DefaultKey = "id"
 
 // Source implements source.Source for a table or a query on PostgreSQL 14 or newer. Rows are selected by the
 // transaction that wrote them (see xidSet), so an increment also includes the rows of transactions that committed late.
-// An increment requires that the extracted rows are unchanged. Plan and Read each run in a single read-only transaction,
-// so each sees a consistent snapshot. For full mode, see pgFullPlan.
+// Plan returns ErrRowsChanged if extracted rows have changed. It runs in a single read-only transaction, and keeps that
+// snapshot for Read. Without the snapshot, Read reports updated rows as expired. For full mode, see pgFullPlan.
 type Source struct {
-	// Watched has the column expressions whose values must not change after a row has been extracted; see contentSQL. Releases
-	// below feature level 22 cannot read plans that were made with Watched set.
+	// Watched has the column expressions whose values must not change after a row has been extracted; see contentSQL.
 	Watched []string
-	// RowsMayChange makes Plan return ErrRowsChanged instead of an *InputError, and keep its snapshot for Read. Without that
-	// snapshot, Read reports updated rows as expired.
-	RowsMayChange bool
-	// RecordsRowSecurity makes plans say whether row-level security applies. Releases below feature level 26 cannot read such plans.
-	RecordsRowSecurity bool
 
 	spec   settings.Postgres
 	config *pgconn.Config
@@ -146,9 +140,7 @@ func (p *Source) planNew(ctx context.Context, last json.RawMessage) (json.RawMes
 	if err := s.ranges(ctx, t, sum, plan); err != nil {
 		return nil, false, err
 	}
-	if p.RowsMayChange {
-		p.held = &pgHeldTransaction{session: s}
-	}
+	p.held = &pgHeldTransaction{session: s}
 	raw, err := json.Marshal(plan)
 	return raw, err == nil, err
 }

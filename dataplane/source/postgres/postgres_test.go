@@ -264,9 +264,6 @@ func TestPostgres_ReportsBadServerResponses(t *testing.T) {
 		"keyTwice":      {part: "row_number()", reply: pgReply{rows: [][]any{{"1", "5", nil}, {"2", "5", "t"}}}, input: true, want: "not unique"},
 		"otherCount":    {part: "row_number()", reply: pgReply{rows: [][]any{{"1", "5", nil}}}, want: "counted 3 rows, but then returned 1"},
 		"oddNumbers":    {part: "row_number()", reply: pgReply{rows: [][]any{{"x", "5", nil}}}, want: "cannot parse the server's row numbers"},
-		"earlierGone":   {part: "SELECT count(*), ", reply: counts("2", "2", "0", "0", "5", "5", nil, nil, nil), last: last, input: true, want: "of 3 previously extracted rows, only 2 are unchanged"},
-		"earlierOther":  {part: "SELECT count(*), ", reply: counts("3", "3", "0", "0", "5", "5", nil, nil, nil), last: last, input: true, want: "previously extracted rows have changed"},
-		"truncated":     {part: "to_regclass", reply: counts("16384", "16391", "public.attempts", "r"), last: last, input: true, want: "0 are unchanged; the others were changed or deleted (the table was truncated or rewritten since)"},
 		"recreated":     {part: "to_regclass", reply: counts("16385", "16391", "public.attempts", "r"), last: last, input: true, want: "dropped and recreated"},
 		"otherTable":    {part: "to_regclass", reply: counts("16384", "16390", "public.others", "r"), last: last, input: true, want: "the last plan was for public.attempts"},
 		"otherKeyType":  {part: "format_type", reply: counts("text"), last: last, input: true, want: "the key was id (bigint) in the last plan, and is id (text)"},
@@ -281,6 +278,28 @@ func TestPostgres_ReportsBadServerResponses(t *testing.T) {
 			}
 			_, _, err := openPretended(t, version, threeRows().with(test.part, test.reply)).Plan(t.Context(), test.last)
 			pretendedFault(t, err, test.input, test.want)
+		})
+	}
+}
+
+func TestPlan_AsksForARereadIfExtractedRowsChanged(t *testing.T) {
+	last, _, err := openPretended(t, "15.1", threeRows).Plan(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, test := range map[string]struct {
+		part string
+		row  []any
+	}{
+		"fewer rows": {"SELECT count(*), ", []any{"2", "2", "0", "0", "5", "5", nil, nil, nil}},
+		"other rows": {"SELECT count(*), ", []any{"3", "3", "0", "0", "5", "5", nil, nil, nil}},
+		"truncated":  {"to_regclass", []any{"16384", "16391", "public.attempts", "r"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			script := threeRows().with(test.part, pgReply{rows: [][]any{test.row}})
+			if _, _, err := openPretended(t, "15.1", script).Plan(t.Context(), last); !errors.Is(err, postgres.ErrRowsChanged) {
+				t.Errorf("got %v, want %v", err, postgres.ErrRowsChanged)
+			}
 		})
 	}
 }
@@ -306,13 +325,15 @@ func TestPostgres_DetectsRowsChangedSincePlan(t *testing.T) {
 	select3 := `SELECT q."id", q."student"`
 	short := append(threeRows(),
 		pgScript{{"width_bucket", pgReply{rows: [][]any{{"1", "2", "7"}}}}, {"ORDER BY 1 LIMIT", pgReply{rows: [][]any{{"6"}, {"8"}}}}}...)
+	const changed = "1 planned rows were changed or deleted after the extraction was planned: " +
+		"1 of 3 with id from 5 to 9 (7 changed, or added since: 6, 8, …). The next run reads the current rows"
 	gone := pgReply{rows: [][]any{{"5", "u", "s", "1", int64(7)}, {"9", "v", "s", "0", int64(9)}}}
 	for name, test := range map[string]struct {
 		script func() pgScript
 		input  bool
 		want   string
 	}{
-		"changed":   {short.with(select3, gone), true, "1 planned rows were changed or deleted after the extraction was planned: 1 of 3 with id from 5 to 9 (7 changed, or added since: 6, 8, …). Run the extraction again"},
+		"changed":   {short.with(select3, gone), true, changed},
 		"none":      {short.with(select3, pgReply{}), true, "1 planned rows"},
 		"first":     {short.with(select3, pgReply{rows: [][]any{{"6", "u", "s", "1", int64(7)}}}), true, "1 planned rows"},
 		"more":      {short.with(select3, pgReply{rows: append(append([][]any(nil), threeRows()[7].reply.rows...), []any{"10", "u", "s", "1", int64(1)})}), true, "1 planned rows"},

@@ -129,14 +129,9 @@ func (s *pgSession) checkVisible(before, now int64) error {
 	return &dataplane.InputError{File: s.target.name, Text: text}
 }
 
-// plansRowSecurity returns the value of RowSecurity for a new plan.
-func (p *Source) plansRowSecurity() bool { return p.RecordsRowSecurity && p.rowSecurity != "" }
-
 // hasRowSecurityChanged reports whether row-level security has begun or ceased to apply since a plan, which may be nil. A new plan is
 // then needed even without new rows, because a run with the same plan reuses the earlier result and its warnings.
 func (s *pgSession) hasRowSecurityChanged(since *pgPlan) bool {
-	if since == nil || !s.p.RecordsRowSecurity {
-		return false
-	}
-	return since.RowSecurity != s.p.plansRowSecurity() && s.acceptsChangesSince(since)
+	applies := s.p.rowSecurity != ""
+	return since != nil && since.RowSecurity != applies && !s.mayLagBehind(since)
 }

@@ -43,9 +43,6 @@ CREATE FUNCTION export() RETURNS SETOF attempts LANGUAGE plpgsql AS 'BEGIN RETUR
 	p.pull(10)
 	expectRowSecurity(t, p, false)
 	servers.Execute(t, c, "ALTER TABLE attempts ENABLE ROW LEVEL SECURITY")
-	p.src.RowsMayChange = true
-	p.pull(0)
-	p.src.RecordsRowSecurity = true
 	if _, _, err := p.src.Plan(t.Context(), p.last); !errors.Is(err, postgres.ErrRowsChanged) {
 		t.Errorf("got %v after enabling row-level security, want ErrRowsChanged", err)
 	}
@@ -63,8 +60,6 @@ CREATE FUNCTION export() RETURNS SETOF attempts LANGUAGE plpgsql AS 'BEGIN RETUR
 		t.Run(name, func(t *testing.T) {
 			servers.Execute(t, c, "ALTER POLICY own ON attempts USING (id <= 4)")
 			p := newPuller(t, test.url, test.spec)
-			p.src.RowsMayChange = true
-			p.src.RecordsRowSecurity = true
 			expectRowSecurity(t, p, true)
 			p.pull(4)
 			p.pull(0)

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,19 +75,12 @@ func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*
 			return nil, err
 		}
 	}
-	err = cmp.Or(s.checkUnchanged(t, sum, before), s.checkContent(t, sum, before))
-	if err != nil && s.acceptsChangesSince(before) {
-		return nil, ErrRowsChanged
-	}
-	return sum, err
+	return sum, s.checkUnchanged(t, sum, before)
 }
 
-// acceptsChangesSince reports whether rows may differ from a plan. A standby must have replayed all transactions that the
-// plan could see, because rows that it has yet to receive would look deleted.
-func (s *pgSession) acceptsChangesSince(plan *pgPlan) bool {
-	mayLag := s.snap.standby && s.snap.xmin < plan.Xmax
-	return s.p.RowsMayChange && !mayLag
-}
+// mayLagBehind reports whether a standby may not have replayed all transactions that a plan could see. Rows that it has yet to
+// receive would look deleted.
+func (s *pgSession) mayLagBehind(plan *pgPlan) bool { return s.snap.standby && s.snap.xmin < plan.Xmax }
 
 // summarySQL returns the statement that computes a pgSummary. OFFSET 0 keeps the server from merging the inner SELECT
 // into the outer one, so that its expressions are computed once per row.
@@ -121,19 +113,20 @@ func (p *pgPlan) taken() *xidSet {
 	return &p.Taken
 }
 
-// checkUnchanged returns an error if the rows that were extracted before have changed since.
+// checkUnchanged returns ErrRowsChanged if the rows that were extracted before have changed since. A lagging standby gives a
+// retryable error instead.
 func (s *pgSession) checkUnchanged(t *pgTarget, sum *pgSummary, before *pgPlan) error {
-	if before == nil || (sum.oldRows == before.Rows && sum.oldSum == before.Sum) {
+	if before == nil {
 		return nil
 	}
-	text := fmt.Sprintf("of %d previously extracted rows, only %d are unchanged; the others were changed or deleted", before.Rows, sum.oldRows)
-	if sum.oldRows >= before.Rows {
-		text = "previously extracted rows have changed"
+	hasSameRows := sum.oldRows == before.Rows && sum.oldSum == before.Sum
+	switch {
+	case hasSameRows && !sum.hasOtherContent(before):
+		return nil
+	case s.mayLagBehind(before):
+		return s.changedError(t.name, "previously extracted rows are missing or have changed")
 	}
-	if t.id.File != before.File {
-		text += " (the table was truncated or rewritten since)"
-	}
-	return s.changedError(t.name, text+". An event log must be append-only: "+extractAgain+"; if rows are meant to change, "+pgFullHint)
+	return ErrRowsChanged
 }
 
 // plan returns a plan for the rows in the snapshot that the previous plan does not cover. The caller must add the
@@ -142,7 +135,7 @@ func (s *pgSession) plan(t *pgTarget, sum *pgSummary, before *pgPlan) *pgPlan {
 	return &pgPlan{
 		Version: pgPlanVersion, pgIdentity: t.id, Xmax: s.snap.xmax,
 		Taken: newXIDSet(s.snap.xmin, sum.ids), Before: before.taken(),
-		Rows: sum.rows, Sum: sum.sum, New: sum.rows - sum.oldRows, Content: sum.content, RowSecurity: s.p.plansRowSecurity(),
+		Rows: sum.rows, Sum: sum.sum, New: sum.rows - sum.oldRows, Content: sum.content, RowSecurity: s.p.rowSecurity != "",
 	}
 }
 

@@ -167,7 +167,6 @@ func TestInteropPostgres_ReadsFromLaggingStandby(t *testing.T) {
 	})
 	t.Run("tellsLagFromDeletedRows", func(t *testing.T) {
 		q := newPuller(t, standby.URL("postgres"), spec)
-		q.src.RowsMayChange = true
 		servers.Execute(t, open, "BEGIN; INSERT INTO attempts VALUES (109, 'u', 'i', 's', true, '2024-01-01', 5)")
 		servers.LoadAttempts(t, c, "attempts", 110, 1)
 		poll.Until(t, "the standby has the later transaction", rows(109))
@@ -193,7 +192,6 @@ func TestInteropPostgres_ReadsChangingRowsAsPlanned(t *testing.T) {
 	servers.Execute(t, c, servers.AttemptsTable)
 	servers.LoadAttempts(t, c, "attempts", 1, 100)
 	p := newPuller(t, url, settings.Postgres{Table: "attempts"})
-	p.src.RowsMayChange = true
 	plan, _, err := p.src.Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -250,7 +248,7 @@ func TestInteropPostgres_HandlesTransactionIDWraparound(t *testing.T) {
 	// New transactions now reuse the first rows' xmin. Plan must report that, and a full extraction must succeed.
 	spend(2000)
 	_, _, err := p.src.Plan(t.Context(), p.last)
-	mustBeInput(t, err, "of 117 previously extracted rows, only 17 are unchanged", "extract it in full again")
+	mustBeChanged(t, err)
 	again := &puller{t: t, src: p.src, columns: p.columns}
 	again.pull(117)
 	servers.LoadAttempts(t, c, "attempts", 118, 1)

@@ -348,5 +348,5 @@ CREATE TABLE a1 PARTITION OF attempts FOR VALUES FROM (0) TO (50); CREATE TABLE 
 	p.pull(5)
 	servers.Execute(t, c, "ALTER TABLE attempts DETACH PARTITION a1")
 	_, _, err := p.src.Plan(t.Context(), p.last)
-	mustBeInput(t, err, "of 95 previously extracted rows, only 46 are unchanged")
+	mustBeChanged(t, err)
 }

@@ -154,7 +154,7 @@ func decodeAll(s *sender, members []*member) error {
 }
 
 // reportSkipped adds files to the list of skipped files that Batches returns. Before schema.ExportRules, it only
-// mentions their names in the format description, because older releases cannot decode that list.
+// mentions their names in the format description.
 func (f *File) reportSkipped(s *sender, files []listing.Skip) error {
 	if f.Rules.Before(schema.ExportRules) {
 		var names []string
