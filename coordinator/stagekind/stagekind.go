@@ -20,8 +20,8 @@ type Definition struct {
 	Levels []int
 	// Reusable lets a pipeline reuse a cached result if the version, settings and inputs are the same.
 	Reusable bool
-	// AllCores grants a task its node's free cores instead of one core. Some cores are held back for GPU tasks. From
-	// featurelevel.BorrowedCores on, it applies only to a task on a GPU, because other tasks borrow cores from their worker.
+	// AllCores grants a task its node's free cores instead of one core. Some cores are held back for GPU tasks. It applies
+	// only to a task on a GPU, because other tasks borrow cores from their worker.
 	AllCores bool
 	// Apart places the tasks of a stage on different nodes, if there are enough nodes.
 	Apart bool

@@ -23,7 +23,7 @@ type Checkup struct {
 	// Founds is true if the configuration file lists no coordinators to join. With an empty data directory, the
 	// coordinator would bootstrap a new cluster.
 	Founds bool `json:"founds"`
-	// OpenToNetwork is true if other machines can use the coordinator's API without a token. Older releases omit it.
+	// OpenToNetwork is true if other machines can use the coordinator's API without a token.
 	OpenToNetwork bool `json:"open_to_network,omitempty"`
 	// CertificateEnds is when the certificate presented to clients expires, in Unix milliseconds; 0 if there is none.
 	CertificateEnds int64 `json:"certificate_ends_ms,omitempty"`
@@ -35,7 +35,7 @@ type Checkup struct {
 	ReportsOutage bool `json:"reports_outage,omitempty"`
 	// DiskFault describes a write that has stalled or failed recently.
 	DiskFault string `json:"disk_fault,omitempty"`
-	// Encrypted is true if the coordinator encrypts its data directory. Older releases omit it.
+	// Encrypted is true if the coordinator encrypts its data directory.
 	Encrypted bool `json:"encrypted,omitempty"`
 	// NeedsBackupKey is true if the configuration file has at_rest.key and backup.to, but no backup.key.
 	NeedsBackupKey bool `json:"needs_backup_key,omitempty"`
@@ -48,10 +48,9 @@ type Checkup struct {
 	LastCorruptSnapshot int64 `json:"last_corrupt_snapshot_ms,omitempty"`
 	// UnreadableAuditFiles lists the full files of the audit trail that cannot be read. They are neither archived nor removed.
 	UnreadableAuditFiles []string `json:"unreadable_audit_files,omitempty"`
-	// Mask is the fingerprint of the coordinator's mask key, or empty if it has none. Older releases omit it.
+	// Mask is the fingerprint of the coordinator's mask key, or empty if it has none.
 	Mask *string `json:"mask,omitempty"`
 	// KnownMasks has the fingerprints of all mask keys with which the coordinator reads histories, including the public key.
-	// Older releases omit it, and read histories only with the key in Mask.
 	KnownMasks []string `json:"known_masks,omitempty"`
 	// CopiedBlobs counts the missing blobs that the coordinator has copied since its start. It rises while the coordinator joins.
 	CopiedBlobs int64 `json:"copied_blobs,omitempty"`

@@ -14,7 +14,7 @@ type Coordinator struct {
 	// Since is when the coordinator started running a binary that supports this feature level, in Unix milliseconds; 0
 	// if unknown.
 	Since   int64  `json:"feature_level_since_ms,omitempty"`
-	Cluster string `json:"cluster,omitempty"` // the first characters of the cluster's name; empty if the coordinator runs an older release or has not joined yet
+	Cluster string `json:"cluster,omitempty"` // the first characters of the cluster's name; empty if the coordinator has not joined yet
 	// Provisional is true if the coordinator bootstrapped the cluster, and neither a second coordinator nor an operator
 	// has confirmed the cluster.
 	Provisional bool `json:"provisional,omitempty"`

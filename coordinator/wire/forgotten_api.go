@@ -53,7 +53,7 @@ type ForgottenReply struct {
 	Waiting []string `json:"waiting"`
 	// Disks lists the coordinators and running workers whose disks may still hold the students' data.
 	Disks []string `json:"disks"`
-	// AbsentWorkers lists the workers that cannot report an empty cache, because they are down or run an older release. A worker
+	// AbsentWorkers lists the workers that cannot report an empty cache, because they are down. A worker
 	// empties its cache when it returns.
 	AbsentWorkers []string `json:"absent_workers,omitempty"`
 	// Models lists the model versions whose weights must be deleted before an erasure can be certified.

@@ -13,13 +13,12 @@ type StepRequest struct {
 	// answers, and never rises merely because time passes.
 	At      int64 `json:"at_ms,omitempty"`
 	Planned bool  `json:"planned,omitempty"`
-	// Brief allows the response to omit P, Next, Mastery.Moved, and the BeyondSkills that are not in Ask.
+	// Brief allows the response to omit P, Mastery.Moved, and the BeyondSkills that are not in Ask.
 	Brief bool `json:"brief,omitempty"`
-	// OmitP and OmitNext allow the response to omit P and Next, respectively. Unlike Brief, they keep Mastery.Moved.
-	OmitP    bool `json:"omit_p,omitempty"`
-	OmitNext bool `json:"omit_next,omitempty"`
-	// Overused is a skill that the student has practised too many times in a row, so it is recommended only as a last
-	// resort. Seed breaks ties between skills.
+	// OmitP allows the response to omit P. Unlike Brief, it keeps Mastery.Moved.
+	OmitP bool `json:"omit_p,omitempty"`
+	// OmitNext keeps a replica of the previous release from recommending a skill, for which it reads Overused and Seed.
+	OmitNext bool   `json:"omit_next,omitempty"`
 	Overused string `json:"overused,omitempty"`
 	Seed     string `json:"seed,omitempty"`
 	// Masteries lists the normalised names of the skills whose mastery is needed. The response may omit other skills.

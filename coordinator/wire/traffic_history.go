@@ -7,7 +7,7 @@ type TrafficHistory struct {
 	Interval int64          `json:"interval_ms"` // time that each point covers
 	Points   []TrafficPoint `json:"points"`      // every complete interval, oldest first
 	Moves    []TrafficMove  `json:"moves"`       // the latest changes of the traffic split, oldest first
-	// Uncounted lists the coordinators whose requests are missing, because they ran an older release.
+	// Uncounted is always empty.
 	Uncounted []string `json:"uncounted,omitempty"`
 }
 

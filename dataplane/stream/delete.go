@@ -34,17 +34,13 @@ func (c *Conn) countMessages(ctx context.Context, stream, pattern string) (map[s
 }
 
 // DeleteLogs deletes the logs of every job that is not in the list returned by the jobs callback. It calls the callback
-// after listing the logs, so that a job that starts in between keeps its logs. Deleted lines can remain in the stream's
-// files, so those for which isPrivate returns true are overwritten first. isPrivate may be nil.
-func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string, isPrivate func(text string) bool) error {
+// after listing the logs, so that a job that starts in between keeps its logs.
+func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string) error {
 	orphans, err := c.findOrphans(ctx, dataplane.StreamLogs, "", jobs)
 	if err != nil {
 		return err
 	}
 	for ofJob := range orphans {
-		if err := c.erasePrivateLines(ctx, ofJob, isPrivate); err != nil {
-			return err
-		}
 		if err := c.purge(ctx, dataplane.StreamLogs, jetstream.WithPurgeSubject(ofJob)); err != nil {
 			return err
 		}
@@ -75,35 +71,4 @@ func (c *Conn) findOrphans(ctx context.Context, stream, prefix string, jobs func
 		delete(orphans, prefix+dataplane.JobLogSubject(job))
 	}
 	return orphans, nil
-}
-
-func (c *Conn) erasePrivateLines(ctx context.Context, subject string, isPrivate func(text string) bool) error {
-	if isPrivate == nil {
-		return nil
-	}
-	for m, err := range c.messages(ctx, dataplane.StreamLogs, subject, 1) {
-		if err == nil && isPrivate(string(m.Data)) {
-			err = c.EraseLogLine(ctx, m.Sequence)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// EraseLogLine deletes a line of a log, and overwrites it on disk. A line that does not exist is not an error.
-func (c *Conn) EraseLogLine(ctx context.Context, seq uint64) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	s, err := c.js.Stream(ctx, dataplane.StreamLogs)
-	if err != nil {
-		return fmt.Errorf("erase log line %d: %w", seq, err)
-	}
-	if err := s.SecureDeleteMsg(ctx, seq); err != nil {
-		if _, gone := s.GetMsg(ctx, seq); !errors.Is(gone, jetstream.ErrMsgNotFound) {
-			return fmt.Errorf("erase log line %d: %w", seq, err)
-		}
-	}
-	return nil
 }

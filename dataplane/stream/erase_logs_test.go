@@ -88,7 +88,7 @@ func (l *erasableLogs) expectRowOn(want ...string) {
 
 func (l *erasableLogs) keepJobs(jobs ...string) {
 	l.t.Helper()
-	await(l.t, "the deletion", func() error { return l.conn.DeleteLogs(l.t.Context(), func() []string { return jobs }, nil) })
+	await(l.t, "the deletion", func() error { return l.conn.DeleteLogs(l.t.Context(), func() []string { return jobs }) })
 }
 
 func TestEraseLogs_KeepsOtherLinesInOrder(t *testing.T) {

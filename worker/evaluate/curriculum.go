@@ -17,7 +17,7 @@ const curriculumFile = "curriculum"
 
 // storeCurriculum fits a dataset's curriculum, and returns the hash of its file. It leaves the idle cores to the training.
 func storeCurriculum(ctx context.Context, b lake.Blobs, dataset string) (hash string, err error) {
-	fitted, err := curriculum.Fit(ctx, b, dataset, true, 1)
+	fitted, err := curriculum.Fit(ctx, b, dataset, 1)
 	if err != nil {
 		return "", err
 	}
@@ -35,7 +35,7 @@ func storeCurriculum(ctx context.Context, b lake.Blobs, dataset string) (hash st
 func loadCurriculum(ctx context.Context, env task.Env, in map[string]string) (*wire.Curriculum, error) {
 	hash := in[curriculumFile]
 	if !lake.ValidHash(hash) {
-		return curriculum.Fit(ctx, env.Blobs, in["dataset"], true, env.Threads(cores.All))
+		return curriculum.Fit(ctx, env.Blobs, in["dataset"], env.Threads(cores.All))
 	}
 	fitted := &wire.Curriculum{}
 	text, err := lake.Read(ctx, env.Blobs, hash)

@@ -56,7 +56,7 @@ func TestRegister_RecordsProvenance(t *testing.T) {
 		Split: s.Split, Extraction: "e", Dataset: dataset, Shards: "s", Features: "f", Folds: "o", JobSpec: "spec", Binary: "v1.2.3",
 		ConfirmsProgress: true,
 	}
-	want.Curriculum, err = curriculum.Fit(t.Context(), r.blobs, dataset, true, 1)
+	want.Curriculum, err = curriculum.Fit(t.Context(), r.blobs, dataset, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (wire.Task
 		if err != nil {
 			return wire.TaskResult{}, err
 		}
-		q := request{env: env, a: a, settings: s, levels: levelsOf(a), start: startOfSeries(a), leader: l}
+		q := request{env: env, a: a, settings: s, levels: levelsOf(a), leader: l}
 		switch {
 		case readsCleaned(a) && s.Source.Kind == "":
 			return passOnCleaned(ctx, env, a)

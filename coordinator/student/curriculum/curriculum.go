@@ -18,19 +18,17 @@ import (
 // minSkillAnswers is the number of answers below which a skill is left out of the curriculum.
 const minSkillAnswers = 20
 
-// Fit returns the curriculum of a dataset. If withTracing is false, it has only the skills and their order. The number of
-// threads does not affect the result.
-func Fit(ctx context.Context, b lake.Blobs, dataset string, withTracing bool, threads int) (*wire.Curriculum, error) {
+// Fit returns the curriculum of a dataset. The number of threads does not affect the result.
+func Fit(ctx context.Context, b lake.Blobs, dataset string, threads int) (*wire.Curriculum, error) {
 	s, err := readSample(ctx, b, dataset, threads)
 	if err != nil {
 		return nil, fmt.Errorf("derive the curriculum: %w", err)
 	}
-	return s.fit(withTracing, threads), nil
+	return s.fit(threads), nil
 }
 
-// fit derives the curriculum from the sample. It leaves out the skills with fewer than minSkillAnswers answers. If
-// withTracing is false, the curriculum has only the skills and their order.
-func (s *sample) fit(withTracing bool, threads int) *wire.Curriculum {
+// fit derives the curriculum from the sample. It leaves out the skills with fewer than minSkillAnswers answers.
+func (s *sample) fit(threads int) *wire.Curriculum {
 	var names []string
 	for _, name := range slices.SortedFunc(maps.Keys(s.skills), dataplane.Shortlex) {
 		if s.skills[name].answers >= minSkillAnswers {
@@ -41,9 +39,6 @@ func (s *sample) fit(withTracing bool, threads int) *wire.Curriculum {
 	names, c.Ordered = commonOrder(names, s.paths)
 	for _, name := range names {
 		c.Skills = append(c.Skills, wire.CurriculumSkill{Name: name, Unplaced: c.Ordered && !s.placesSkill(name)})
-	}
-	if !withTracing {
-		return c
 	}
 
 	// The easiness is the longest task, so it starts first.

@@ -25,7 +25,7 @@ type course struct {
 	forgets   float64 // probability of losing the skill in that pause
 }
 
-func (c course) fit(t *testing.T, withTracing bool) *wire.Curriculum {
+func (c course) fit(t *testing.T) *wire.Curriculum {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
 	events := lake.NewEvents()
@@ -61,11 +61,11 @@ func (c course) fit(t *testing.T, withTracing bool) *wire.Curriculum {
 	if err != nil {
 		t.Fatal(err)
 	}
-	alone, err := curriculum.Fit(t.Context(), blobs, id, withTracing, 1)
+	alone, err := curriculum.Fit(t.Context(), blobs, id, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	fitted, err := curriculum.Fit(t.Context(), blobs, id, withTracing, 3)
+	fitted, err := curriculum.Fit(t.Context(), blobs, id, 3)
 	if diff := cmp.Diff(alone, fitted); diff != "" {
 		t.Errorf("the curriculum depends on the threads (-one +three):\n%s", diff)
 	}
@@ -94,8 +94,8 @@ func TestFit_RecoversSkillOrderFromPartialHistories(t *testing.T) {
 		from := random.IntN(len(order) - 2)
 		return order[from : from+3]
 	}
-	c := course{path: part, truth: progress.Tracing()}.fit(t, false)
-	if !c.Ordered || !slices.Equal(namesOf(c), order) || c.Skills[0].Tracing != nil || c.Easiness != nil {
+	c := course{path: part, truth: progress.Tracing()}.fit(t)
+	if !c.Ordered || !slices.Equal(namesOf(c), order) {
 		t.Errorf("got %+v, want only the order %v", c, order)
 	}
 }
@@ -108,14 +108,14 @@ func TestFit_FindsNoOrderInRandomPractice(t *testing.T) {
 		}
 		return path
 	}
-	if c := (course{path: shuffled, truth: progress.Tracing()}).fit(t, false); c.Ordered || len(c.Skills) != 6 {
+	if c := (course{path: shuffled, truth: progress.Tracing()}).fit(t); c.Ordered || len(c.Skills) != 6 {
 		t.Errorf("got %+v, want six skills without an order", c)
 	}
 }
 
 func TestFit_AveragesFittedAndDefaultParameters(t *testing.T) {
 	t.Parallel()
-	c := course{path: oneSkill, truth: wire.Tracing{Prior: 0.65, Learn: 0.35, Guess: 0.1, Slip: 0.05}}.fit(t, true)
+	c := course{path: oneSkill, truth: wire.Tracing{Prior: 0.65, Learn: 0.35, Guess: 0.1, Slip: 0.05}}.fit(t)
 	got := c.Skills[0].Tracing
 	if math.Abs(got.Prior-0.45) > 0.05 || math.Abs(got.Learn-0.25) > 0.05 || math.Abs(got.Guess-0.175) > 0.05 {
 		t.Errorf("got %+v, want a prior of 0.45, a learning rate of 0.25 and a guess rate of 0.175", got)
@@ -131,7 +131,7 @@ func TestFit_HalfLifeFollowsTheForgettingInTheData(t *testing.T) {
 		days          int64
 		forgets, want float64
 	}{{0, 0, 0}, {30, 0, 120}, {30, 0.8, 30}} {
-		got := course{path: oneSkill, truth: progress.Tracing(), pauseDays: c.days, forgets: c.forgets}.fit(t, true).HalfLife
+		got := course{path: oneSkill, truth: progress.Tracing(), pauseDays: c.days, forgets: c.forgets}.fit(t).HalfLife
 		if got != c.want {
 			t.Errorf("%+v: got a half-life of %g days", c, got)
 		}
@@ -146,7 +146,10 @@ func TestFit_GivesNoPlaceToASkillThatFewStudentsMet(t *testing.T) {
 		}
 		return []string{"a", "b"}
 	}
-	got := course{path: path, truth: progress.Tracing()}.fit(t, false).Skills
+	got := course{path: path, truth: progress.Tracing()}.fit(t).Skills
+	for k := range got {
+		got[k].Tracing = nil
+	}
 	if want := []wire.CurriculumSkill{{Name: "a"}, {Name: "b"}, {Name: "inserted", Unplaced: true}}; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
