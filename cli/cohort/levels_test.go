@@ -21,6 +21,11 @@ var oldLevelReaders = map[string]string{
 	"coordinator/wire/version.go":             "the oldest stored stages and workers have no version",
 	"coordinator/wire/starter.go":             "an old evaluation against the starter model was judged by other gates",
 	"coordinator/api/routes/feature_level.go": "the workers of level 29 report no level",
+	"dataplane/table/schema/rules.go":         "it names the reading rules that extractions store",
+	"worker/extract/levels.go":                "the comparison of reading rules runs earlier versions of the stage",
+	"worker/extract/rules_change.go":          "it compares an extraction's reading rules with the current rules",
+	"worker/stage/compare.go":                 "it explains why the reproduction of an old dataset differs",
+	"worker/stage/validate_rewrite.go":        "it rewrites an old extraction in that extraction's order",
 }
 
 // A cluster never runs below featurelevel.Oldest, so code that asks for such a level is dead.
