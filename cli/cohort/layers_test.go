@@ -79,7 +79,7 @@ var importLimits = map[string][]string{
 
 // upwardImports lists the permitted exceptions to the order in topLevel, each with its reason.
 var upwardImports = map[string]string{
-	"dkt/checkpoint → coordinator/wire": "the public field checkpoint.Model.Mastered has the type *wire.MasteryPromise",
+	"dkt/checkpoint → coordinator/wire": "the field checkpoint.Model.Mastered has the type *wire.MasteryPromise",
 	"bench → cli/node": "benchmarks measure nodes that are wired exactly as the commands wire them, and only cli/node " +
 		"imports both coordinator and worker",
 	"kernels/kerneltest → dataplane/support/tiertest": "both are test helpers, and make test omits the interpreted GPUs",

@@ -85,8 +85,7 @@ func makeDataDir(dir string) error {
 }
 
 // Formats of the lock file's two lines. The first line is 20 bytes long and holds the owner's process ID. The second
-// line holds a feature level and the value of Directory.Since. Binaries older than featurelevel.StageVersions write only the
-// process ID, which resets Directory.Since.
+// line holds a feature level and the value of Directory.Since. A file without that line resets Directory.Since.
 const (
 	lockHolder = "%-19d\n"
 	lockLevel  = "level %d since %d\n"

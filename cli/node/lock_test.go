@@ -34,7 +34,7 @@ func TestDataDir_RecordsFirstUseByCurrentFeatureLevel(t *testing.T) {
 			t.Errorf("used since %v, after a restart since %v", first, again)
 		}
 		for _, text := range []string{
-			fmt.Sprintln(os.Getpid()), // as written by the previous release
+			fmt.Sprintln(os.Getpid()), // without a feature level
 			"123                \nlevel 4 since 5\n",
 			"123                \nlevel 5 sin",
 		} {

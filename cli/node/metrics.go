@@ -39,8 +39,7 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	return s
 }
 
-// readinessHandler serves a worker's readiness probe. With the query gpu=required, the worker must also have a GPU. A query
-// lets the Helm chart run older images, which would reject an unknown path or configuration key.
+// readinessHandler serves a worker's readiness probe. With the query gpu=required, the worker must also have a GPU.
 func readinessHandler(node *worker.Node) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		check := node.CheckReady

@@ -32,16 +32,13 @@ func printGates(p *session.Session, e *wire.Evaluation) error {
 	return p.PrintTable("GATE | PASSES | WHY", rows)
 }
 
-// ReferToGates adds the command that prints the gates' table to an error that names a version's failed gates. It also removes
-// the details, which a cluster quotes until its upgrade is finished.
+// ReferToGates adds the command that prints the gates' table to an error that names a version's failed gates.
 func ReferToGates(err error, v *wire.VersionView) error {
 	if exitcode.ClassOf(err) != exitcode.Gate || v.Found == nil {
 		return err
 	}
-	_, details := wire.FailedGates(v.Found.Gates)
-	text := strings.Replace(err.Error(), details, v.Found.SummarizeFailedGates(), 1)
 	job, _, _ := strings.Cut(v.NewestEvaluation(), "/")
-	return &wire.Error{Code: wire.CodeGate, Message: fmt.Sprintf(`%s; see "cohort job status %s"`, text, job)}
+	return &wire.Error{Code: wire.CodeGate, Message: fmt.Sprintf(`%s; see "cohort job status %s"`, err, job)}
 }
 
 // WarnOfFailedGates names the failed gates of a job that has succeeded because it does not promote its version. A job that

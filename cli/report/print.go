@@ -84,7 +84,7 @@ func productionName(e *wire.Evaluation) string {
 	return BaselineName(*e)
 }
 
-// printAUCInterval prints the interval, or why there is none. Coordinators of an earlier release report neither.
+// printAUCInterval prints the interval, or why there is none.
 func printAUCInterval(p *session.Session, r Result) {
 	if in := r.Report.Interval; in != nil {
 		p.Printf("AUC %.4f, 95 %% confidence interval %.4f to %.4f over %s\n",

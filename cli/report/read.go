@@ -38,7 +38,7 @@ func readGatedEvaluation(
 	return &stored
 }
 
-// WarnIfUnreadable warns about an error other than "not found", which means a deleted record or an earlier release.
+// WarnIfUnreadable warns about an error other than "not found", which means a deleted record.
 func WarnIfUnreadable(p *session.Session, what string, err error) {
 	if err != nil && !session.IsNotFound(err) {
 		p.Inform("warning: cannot read %s: %v", what, err)

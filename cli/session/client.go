@@ -105,7 +105,7 @@ func IsUnreachable(err error) bool {
 	return exitcode.ClassOf(err) == exitcode.Unavailable
 }
 
-// IsNotFound reports whether the API responded that the resource or the route does not exist.
+// IsNotFound reports whether the API responded that the resource does not exist.
 func IsNotFound(err error) bool {
 	reply, ok := errors.AsType[*wire.Error](err)
 	return ok && reply.Code == wire.CodeNotFound

@@ -13,7 +13,6 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
-	"cohort/dataplane/support/porttest"
 )
 
 func TestAudit_ListsActionsWithTheirCallers(t *testing.T) {
@@ -92,11 +91,18 @@ func TestAudit_MergesRecordsOfAllCoordinators(t *testing.T) {
 	read := wire.AuditLine{Time: 1000, Kind: wire.AuditRequest, Log: 6, Who: "bob", From: "10.0.0.1", What: "GET /v1/x", Students: []string{"h"}, Result: "200"}
 	whole, broken := wire.AuditCheck{Coordinator: "c1", First: 1, Last: 9}, wire.AuditCheck{Coordinator: "c2", First: 1, Last: 3}
 	broken.Faults = []wire.AuditFault{{Seq: 4, File: "1.jsonl", Text: "line 4 was changed"}}
-	_, second := newFake(t, map[string][]any{"GET /v1/audit": {page(read, write)}, "GET /v1/audit/verify": {broken}})
-	all := []wire.Coordinator{{ID: "c1"}, {ID: "c2", HTTP: second}, {ID: "c3", HTTP: porttest.Address(t)}}
-	f, first := newFake(t, map[string][]any{"GET /v1/audit": {page(write)}, "GET /v1/audit/verify": {whole}})
-	all[0].HTTP = first
-	f.answers["GET /v1/coordinators"] = []any{all}
+	all := []wire.Coordinator{{ID: "c1"}, {ID: "c2"}, {ID: "c3"}}
+	unreachable := &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator c3 does not respond to coordinator c1"}
+	_, first := newFake(t, map[string][]any{
+		"GET /v1/coordinators":                 {all},
+		"GET /v1/audit/removed":                {[]wire.AuditCheck{}},
+		"GET /v1/coordinators/c1/audit":        {page(write)},
+		"GET /v1/coordinators/c1/audit/verify": {whole},
+		"GET /v1/coordinators/c2/audit":        {page(read, write)},
+		"GET /v1/coordinators/c2/audit/verify": {broken},
+		"GET /v1/coordinators/c3/audit":        {unreachable},
+		"GET /v1/coordinators/c3/audit/verify": {unreachable},
+	})
 	o := cohort(t, "", nil, "audit", "tail", "--addr", first)
 	const want = "1970-01-01 00:00:01Z  bob  10.0.0.1  GET /v1/x  1 student  200\n1970-01-01 00:00:02Z  ann  -  stop_job  j  ok\n"
 	if o.code != 0 || o.out != want || !strings.Contains(o.err, "coordinator c3 is not responding") {
@@ -108,11 +114,13 @@ func TestAudit_MergesRecordsOfAllCoordinators(t *testing.T) {
 		t.Errorf("got %s", o.out)
 	}
 	broken.Faults = []wire.AuditFault{{Seq: 1, Time: time.Now().Add(-2 * time.Hour).UnixMilli(), Text: "lines 1 to 3 are missing"}}
-	_, moved := newFake(t, map[string][]any{"GET /v1/coordinators": {all[:1]}, "GET /v1/audit/verify": {broken}})
+	_, moved := newFake(t, map[string][]any{
+		"GET /v1/coordinators": {all[:1]}, "GET /v1/audit/verify": {broken}, "GET /v1/audit/removed": {[]wire.AuditCheck{}},
+	})
 	cohort(t, "", nil, "audit", "verify", "--addr", moved).expect(t, 1, "lines 1 to 3 are missing")
 	cohort(t, "", nil, "audit", "verify", "--since", "3h", "--addr", moved).expect(t, 1, "lines 1 to 3 are missing")
 	cohort(t, "", nil, "audit", "verify", "--since", "1h", "--addr", moved).expect(t, 0, "")
-	cohort(t, "", nil, "audit", "export", "--to", filepath.Join(t.TempDir(), "x"), "--addr", first).expect(t, 7, "coordinator c3: no coordinator responds")
+	cohort(t, "", nil, "audit", "export", "--to", filepath.Join(t.TempDir(), "x"), "--addr", first).expect(t, 7, unreachable.Message)
 }
 
 func TestNodeRemove_WarnsUnlessAuditTrailIsArchived(t *testing.T) {

@@ -159,8 +159,11 @@ func TestListCommands_PrintTableIDsOrJSON(t *testing.T) {
 	use := &wire.MachineUse{Cores: 1.66, MemoryBytes: 3 << 30, AllCores: 8, AllMemory: 16 << 30}
 	_, url := newFake(t, map[string][]any{
 		"GET /v1/jobs": {[]wire.JobView{
-			{Job: wire.Job{ID: "j2", Name: "two", Status: wire.Running, Reason: "waiting for\nworkers"}, Epoch: 3, Epochs: 9, ValidAUC: 0.75},
-			{Job: wire.Job{ID: "j1", Name: "one", Status: wire.Done}},
+			{
+				Job:      wire.Job{ID: "j2", Name: "two", Status: wire.Running, Reason: "waiting for\nworkers"},
+				Nickname: "shy-owl", Epoch: 3, Epochs: 9, ValidAUC: 0.75,
+			},
+			{Job: wire.Job{ID: "j1", Name: "one", Status: wire.Done}, Nickname: "red-fox"},
 		}},
 		"GET /v1/nodes":    {[]wire.NodeView{{Node: wire.Node{ID: "w1", Status: wire.NodeReady, Resources: wire.Resources{Cores: 4, MemoryMB: 2048}}, Alive: true, Machine: use}}},
 		"GET /v1/nodes/w1": {wire.NodeView{Node: wire.Node{ID: "w1", Kernels: "avx2"}, Machine: use, Tasks: []string{"a/b/0"}}},
@@ -173,11 +176,12 @@ func TestListCommands_PrintTableIDsOrJSON(t *testing.T) {
 		"POST /v1/coordinators/c2/remove": {struct{}{}},
 		"GET /v1/datasets":                {[]wire.Dataset{}},
 		"GET /v1/datasets/d1":             {wire.Dataset{ID: "d1", Events: 1234567}},
+		"GET /v1/datasets/d1/lineage":     {wire.DatasetLineage{}},
 	})
 	for _, c := range []struct{ line, want string }{
 		{"job list", "ID  NAME  STATUS   EPOCH  VALID AUC  SUBMITTED  OWNER  NICKNAME  REASON\n" +
-			"j2  two   running  3/9    0.7500     -          -      -         waiting for workers\n" +
-			"j1  one   done     -      -          -          -      -         -\n"},
+			"j2  two   running  3/9    0.7500     -          -      shy-owl   waiting for workers\n" +
+			"j1  one   done     -      -          -          -      red-fox   -\n"},
 		{"job list -q", "j2\nj1\n"},
 		{"node list", "ID  STATUS  ALIVE  CORES  MEMORY   CPU   RAM   KERNELS  ADDRESS  TASKS\nw1  ready   true   0/4    2.0 GiB  21 %  19 %  -        -        0\n"},
 		{"node coordinators", "ID  ROLE   ALIVE  VERSION  CPU   RAM   ADDRESS\nc1  leads  true   1.2      21 %  19 %  10.0.0.1:7070\nc2  votes  false  -        -     -     10.0.0.2:7070\nc3  joins  true   -        -     -     -\n"},

@@ -24,7 +24,7 @@ func TestDocs_SearchResultsCanBePrinted(t *testing.T) {
 
 func TestDocs_ReturnsExpectedExitCodes(t *testing.T) {
 	t.Parallel()
-	for args, want := range map[string]int{"start": 0, "search quagga": 4, "quagga": 4, "jobs#quagga": 4, "search": 2, "jobs data": 2} {
+	for args, want := range map[string]int{"quickstart": 0, "search quagga": 4, "quagga": 4, "jobs#quagga": 4, "search": 2, "jobs data": 2} {
 		if o := cohort(t, "", nil, strings.Fields("docs "+args)...); o.code != want {
 			t.Errorf("docs %s: got exit code %d, want %d: %s", args, o.code, want, o.err)
 		}

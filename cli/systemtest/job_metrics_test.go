@@ -22,12 +22,11 @@ func TestJobMetrics_PrintsTableCSVOrJSON(t *testing.T) {
 		}}},
 		"GET /v1/jobs/demo":            {wire.JobView{Job: wire.Job{ID: "demo-a1"}}},
 		"GET /v1/jobs/demo-a1/metrics": {wire.JobMetrics{Stages: []wire.StageMetrics{{Stage: "train", Epochs: epochs}}}},
-		"GET /v1/jobs/older":           {wire.JobView{Job: wire.Job{ID: "older"}}},
 		"GET /v1/compare/differences":  {[]wire.TestDifference{{Job: "demo-a2", Interval: &wire.AUCInterval{Difference: -0.02, Low: -0.03, High: -0.01}}}},
 		"GET /v1/compare": {wire.Comparison{
 			Runs: []wire.ComparedRun{
 				{ID: "demo-a1", Nickname: "calm-otter", Marks: wire.JobMarks{Starred: true, Note: "keep"}, Status: wire.Done, Best: &epochs[0], Last: &epochs[1], Test: &wire.Measures{AUC: 0.79, Accuracy: 0.7, LogLoss: 0.5}},
-				{ID: "demo-a2", Status: wire.Failed},
+				{ID: "demo-a2", Nickname: "shy-heron", Status: wire.Failed},
 			},
 			Settings: []wire.ComparedSetting{
 				{Key: "model.inputs", Values: []any{[]string{"a"}, nil}},
@@ -52,7 +51,7 @@ demo-a1,train,,,2,0.6,0.57,0.71,0.7,0.00300004,
 demo-a1,tune.0,,0,1,0.61234,0.58,0.7125,0.69,0.003,1.925
 `},
 		{"job compare demo-a1 demo-a2", `job             demo-a1       demo-a2
-nickname        * calm-otter  -
+nickname        * calm-otter  shy-heron
 status          done          failed
 epochs          2             -
 best_epoch      1             -
@@ -73,7 +72,7 @@ demo-a1: keep
 		{"job compare demo-a1 demo-a2 -o csv", `job,status,model.inputs,train.lr,epochs,best_epoch,loss,valid_loss,valid_auc,` +
 			`valid_accuracy,test_auc,test_accuracy,test_log_loss,test_auc_diff,diff_low,diff_high,nickname,starred,note,result_note
 demo-a1,done,"[""a""]",0.003,2,1,0.61234,0.58,0.7125,0.69,0.79,0.7,0.5,,,,calm-otter,true,keep,
-demo-a2,failed,,0.01,,,,,,,,,,-0.02,-0.03,-0.01,,false,,
+demo-a2,failed,,0.01,,,,,,,,,,-0.02,-0.03,-0.01,shy-heron,false,,
 `},
 	} {
 		o := cohort(t, "", nil, append(strings.Fields(c.line), "--addr", url)...)
@@ -83,7 +82,6 @@ demo-a2,failed,,0.01,,,,,,,,,,-0.02,-0.03,-0.01,,false,,
 	}
 	for line, part := range map[string]string{
 		"job status -o json demo":         `"metrics":[{"stage":"train"`,
-		"job status -o json older":        `"id":"older"`, // coordinators of an older release have no metrics route
 		"job metrics -o json demo":        `"valid_auc":0.7125`,
 		"job compare -o json demo-a1 xyz": `"settings":[`,
 	} {

@@ -10,13 +10,11 @@ func TestNodeDrain_SaysWhetherARestartEndsTheDrain(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		flag, route, keptDrain string
-		wantCode               int
 		want                   string
 	}{
 		"plain":            {flag: "--keep=false", route: "drain", want: "a restart of w ends the drain"},
 		"kept":             {flag: "--keep", route: "keep-drained", want: "stays drained"},
 		"plain after kept": {flag: "--keep=false", route: "drain", keptDrain: "drained by ann", want: "stays drained"},
-		"previous release": {flag: "--keep", route: "drain", wantCode: 5, want: "does not support --keep"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -24,7 +22,7 @@ func TestNodeDrain_SaysWhetherARestartEndsTheDrain(t *testing.T) {
 				"POST /v1/nodes/w/" + c.route: {wire.SubmitReply{}},
 				"GET /v1/nodes/w":             {wire.Node{ID: "w", KeptDrain: c.keptDrain}},
 			})
-			cohort(t, "", nil, "node", "drain", "w", c.flag, "--addr", url).expect(t, c.wantCode, c.want)
+			cohort(t, "", nil, "node", "drain", "w", c.flag, "--addr", url).expect(t, 0, c.want)
 		})
 	}
 }

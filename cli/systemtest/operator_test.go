@@ -1,63 +1,88 @@
 package systemtest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
-func TestUpgradeFinish_RequiresAllVotersToSupportFeatureLevel(t *testing.T) {
+func TestUpgradeCommands_ShowWhatBlocksTheUpgrade(t *testing.T) {
 	t.Parallel()
+	const previous, next = featurelevel.Oldest, featurelevel.Newest
 	since := time.Date(2026, 12, 17, 4, 30, 0, 0, time.UTC).UnixMilli()
-	c1 := wire.Coordinator{ID: "c1", Voter: true, Alive: true, Leader: true, Level: 5, Since: since}
-	c2 := wire.Coordinator{ID: "c2", Voter: true, Alive: true, Level: 5, Since: since - 5000}
-	old, gone, joins := c2, c2, c2
-	old.Level, old.Since = 4, 0
-	gone.Alive, gone.Level, gone.Since = false, 0, 0
-	joins.ID, joins.Voter, joins.Level = "c3", false, 4
-	newest := c1
-	newest.Level = wire.FeatureLevel
-	current := wire.Node{ID: "w1", Stages: stagekind.Versions()}
-	behind, down := wire.Node{ID: "w2"}, wire.Node{ID: "w3", Status: wire.NodeDown}
-	const returns = "is possible until 2026-12-18 04:30Z"
-	for _, c := range []struct {
-		name, command string
-		level         int
-		all           []wire.Coordinator
-		code          int
-		want          string
-		workers       []wire.NodeView
+	c1 := wire.Coordinator{ID: "c1", Voter: true, Alive: true, Leader: true, Level: next, Since: since}
+	c2 := wire.Coordinator{ID: "c2", Voter: true, Alive: true, Level: next, Since: since - 5000}
+	old := wire.Coordinator{ID: "c2", Voter: true, Alive: true, Level: previous}
+	gone := wire.Coordinator{ID: "c2", Voter: true}
+	joining := wire.Coordinator{ID: "c3", Alive: true, Level: previous}
+	oldStages := stagekind.Versions()
+	for kind := range oldStages {
+		oldStages[kind] = []int{stagekind.VersionAt(kind, previous)}
+	}
+	workers := []wire.NodeView{
+		{Node: wire.Node{ID: "w1", Stages: stagekind.Versions()}},
+		{Node: wire.Node{ID: "w2", Stages: oldStages}},
+		{Node: wire.Node{ID: "w3", Stages: oldStages, Status: wire.NodeDown}},
+	}
+	for name, c := range map[string]struct {
+		command string
+		level   int
+		others  []wire.Coordinator
+		workers []wire.NodeView
+		finish  any // the leader's response, or nil if it must not be asked
+		code    int
+		want    string
 	}{
-		{"one is old", "finish", 4, []wire.Coordinator{c1, old}, 5, "feature level 5 is blocked by coordinator c2, which supports only level 4: upgrade it", nil},
-		{"one is old", "status", 4, []wire.Coordinator{c1, old}, 0, "under way: feature level 5 is blocked by coordinator c2, which supports only level 4", nil},
-		{"one is gone", "finish", 4, []wire.Coordinator{c1, gone}, 5, "coordinator c2, which is unreachable: start it, or remove it permanently", nil},
-		{"all know it", "status", 4, []wire.Coordinator{c1, c2, joins}, 0, returns, nil},
-		{"all know it", "finish", 4, []wire.Coordinator{c1, c2, joins}, 0, "feature level  5", nil},
-		{
-			"a worker is old", "finish", 5,
-			[]wire.Coordinator{newest},
-			5, "has tasks that worker w2 cannot run: upgrade or stop the worker",
-			[]wire.NodeView{{Node: current}, {Node: behind}, {Node: down}},
+		"old voter": {
+			command: "status", level: previous, others: []wire.Coordinator{old},
+			want: fmt.Sprintf("under way: feature level %d is blocked by coordinator c2, which supports only level %d", next, previous),
 		},
-		{"nothing to do", "finish", 5, []wire.Coordinator{c1, c2}, 0, "finished", nil},
+		"unreachable voter": {
+			command: "status", level: previous, others: []wire.Coordinator{gone},
+			want: "coordinator c2, which is unreachable: start it, or remove it permanently",
+		},
+		"old worker": {
+			command: "status", level: previous, workers: workers, want: "has tasks that worker w2 cannot run: upgrade or stop the worker",
+		},
+		"not blocked": {
+			command: "status", level: previous, others: []wire.Coordinator{c2, joining}, want: "is possible until 2026-12-18 04:30Z",
+		},
+		"refused": {
+			command: "finish", level: previous, others: []wire.Coordinator{old},
+			finish: &wire.Error{Code: wire.CodeConflict, Message: "blocked by c2"}, code: 5, want: "blocked by c2",
+		},
+		"finished": {
+			command: "finish", level: previous, others: []wire.Coordinator{c2, joining},
+			finish: wire.Upgrade{Level: next, Next: next}, want: fmt.Sprintf("feature level  %d", next),
+		},
+		"nothing to do": {command: "finish", level: next, others: []wire.Coordinator{c2}, want: "finished"},
 	} {
-		f, url := newFake(t, map[string][]any{
-			"GET /v1/status": {wire.StatusReply{Level: c.level, Index: 9}}, "GET /v1/nodes": {c.workers}, "GET /v1/coordinators": {c.all},
-			"POST /v1/upgrade/finish": {wire.Upgrade{Level: 5, Next: 5}},
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, url := newFake(t, map[string][]any{
+				"GET /v1/status":          {wire.StatusReply{Level: c.level, Index: 9}},
+				"GET /v1/nodes":           {c.workers},
+				"GET /v1/coordinators":    {append([]wire.Coordinator{c1}, c.others...)},
+				"POST /v1/upgrade/finish": {c.finish},
+			})
+			o := cohort(t, "", nil, "operator", "upgrade", c.command, "--addr", url)
+			if o.code != c.code || !strings.Contains(o.out+o.err, c.want) {
+				t.Errorf("got %+v, want code %d and %q", o, c.code, c.want)
+			}
+			wantAsked := c.finish != nil
+			if got := f.asked("POST /v1/upgrade/finish"); got != wantAsked {
+				t.Errorf("the leader was asked to finish = %t, want %t", got, wantAsked)
+			}
+			messages := cohort(t, "", nil, "node", "coordinators", "--addr", url).err
+			wantReminder := c.level < next
+			if got := strings.Contains(messages, "cohort operator upgrade finish"); got != wantReminder {
+				t.Errorf("node coordinators printed %q, want a reminder = %t", messages, wantReminder)
+			}
 		})
-		o := cohort(t, "", nil, "operator", "upgrade", c.command, "--addr", url)
-		if o.code != c.code || !strings.Contains(o.out+o.err, c.want) {
-			t.Errorf("%s, %s: %+v, want code %d and %q", c.name, c.command, o, c.code, c.want)
-		}
-		if asked, want := f.asked("POST /v1/upgrade/finish"), c.name == "all know it" && c.command == "finish"; asked != want {
-			t.Errorf("%s, %s: the leader was asked: %t", c.name, c.command, asked)
-		}
-		reminded := cohort(t, "", nil, "node", "coordinators", "--addr", url).err
-		if pending := c.level < c.all[0].Level; strings.Contains(reminded, "cohort operator upgrade finish") != pending {
-			t.Errorf("%s: node coordinators says %q", c.name, reminded)
-		}
 	}
 }

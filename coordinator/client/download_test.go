@@ -50,7 +50,7 @@ func TestDownload_DetectsEveryTruncation(t *testing.T) {
 	if err := framed.Close(); err != nil {
 		t.Fatal(err)
 	}
-	expectDownloads(t, "", text, nil) // from the previous release
+	expectDownloads(t, "", text, nil) // from a proxy that decompresses
 	expectDownloads(t, "gzip", whole.Bytes(), nil)
 	for size := range whole.Len() {
 		expectDownloads(t, "gzip", whole.Bytes()[:size], io.ErrUnexpectedEOF)

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 
@@ -21,22 +20,15 @@ func (c *Client) ForgetStudents(ctx context.Context, q wire.ForgetStudentsReques
 	return r, err
 }
 
-// Forgotten lists the erased students and the erasure work that remains. The reply is empty if the leader's release
-// does not support erasure.
+// Forgotten lists the erased students and the erasure work that remains.
 func (c *Client) Forgotten(ctx context.Context) (r wire.ForgottenReply, err error) {
-	return c.getForgotten(ctx, "/v1/forgotten")
+	_, err = c.do(ctx, http.MethodGet, "/v1/forgotten", nil, &r)
+	return r, err
 }
 
 // ForgottenIfChanged lists only the erased students and their digest. If the reply's Digest is not empty and equals the
 // digest argument, the students have not changed, and are omitted.
-func (c *Client) ForgottenIfChanged(ctx context.Context, digest string) (wire.ForgottenReply, error) {
-	return c.getForgotten(ctx, "/v1/forgotten?digest="+url.QueryEscape(digest))
-}
-
-func (c *Client) getForgotten(ctx context.Context, path string) (r wire.ForgottenReply, err error) {
-	_, err = c.do(ctx, http.MethodGet, path, nil, &r)
-	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeNotFound {
-		return wire.ForgottenReply{}, nil
-	}
+func (c *Client) ForgottenIfChanged(ctx context.Context, digest string) (r wire.ForgottenReply, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/forgotten?digest="+url.QueryEscape(digest), nil, &r)
 	return r, err
 }

@@ -4,7 +4,6 @@ import "strings"
 
 // ForCoordinator returns a client whose ArchiveAudit, Audit, AuditCheck, Checkup, MachineCheckup and Debug calls are relayed to
 // the coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
-// Coordinators of a release that cannot relay respond with wire.CodeNotFound.
 func (c *Client) ForCoordinator(id string) *Client {
 	relayed := &Client{
 		addrs: newAddressBook(c.addrs.scheme, c.addrs.list()),

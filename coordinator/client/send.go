@@ -165,7 +165,7 @@ func (c *Client) reportIfTooOld(h http.Header) {
 	if c.onTooOld == nil {
 		return
 	}
-	level, _ := strconv.Atoi(h.Get(wire.HeaderFeatureLevel)) // 0 from a proxy or an earlier release
+	level, _ := strconv.Atoi(h.Get(wire.HeaderFeatureLevel)) // 0 from a proxy
 	if err := featurelevel.CheckVersion("the cluster's feature level", level, wire.FeatureLevel); err != nil {
 		c.onTooOld(err)
 	}

@@ -3,7 +3,6 @@ package audit
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -52,30 +51,11 @@ func (p *program) auditTrails(c *cli.Context) ([]auditTrail, error) {
 	if len(all) == 1 { // use --addr, because the coordinator's advertised address may be unreachable
 		return []auditTrail{{all[0].ID, api}}, nil
 	}
-	token, err := p.Token(c)
-	if err != nil {
-		return nil, err
-	}
 	var trails []auditTrail
-	relays := canRelay(c.Context, api)
 	for _, one := range all {
-		if relays {
-			trails = append(trails, auditTrail{one.ID, api.ForCoordinator(one.ID)})
-		} else {
-			trails = append(trails, auditTrail{one.ID, p.ConnectAs(token, one.HTTP)})
-		}
+		trails = append(trails, auditTrail{one.ID, api.ForCoordinator(one.ID)})
 	}
 	return trails, nil
-}
-
-// canRelay reports whether the contacted coordinator can relay requests to the other coordinators. Older releases
-// cannot.
-func canRelay(ctx context.Context, api *client.Client) bool {
-	status, err := api.Status(ctx)
-	if err == nil {
-		_, err = api.ForCoordinator(status.Node).MachineCheckup(ctx)
-	}
-	return err == nil
 }
 
 func (p *program) auditVerifyCommand() *cli.Command {
@@ -122,11 +102,7 @@ func (p *program) checkRemovedTrails(c *cli.Context) ([]wire.AuditCheck, error) 
 	if err != nil {
 		return nil, err
 	}
-	checks, err := api.RemovedAuditChecks(c.Context)
-	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound { // an older release
-		return nil, nil
-	}
-	return checks, err
+	return api.RemovedAuditChecks(c.Context)
 }
 
 // sinceFlag returns the current time minus --since, or the zero time if the flag is not set.

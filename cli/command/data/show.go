@@ -19,11 +19,11 @@ import (
 // shownRows is the number of skills and jobs that "data show" lists. JSON output lists more.
 const shownRows = 10
 
-// shownDataset is the output of "data show". Counts and Lineage are nil if the leader runs an older release.
+// shownDataset is the output of "data show". Counts is nil if the answers cannot be counted.
 type shownDataset struct {
 	wire.Dataset
-	Counts  *wire.DatasetCounts  `json:"counts,omitempty"`
-	Lineage *wire.DatasetLineage `json:"lineage,omitempty"`
+	Counts  *wire.DatasetCounts `json:"counts,omitempty"`
+	Lineage wire.DatasetLineage `json:"lineage"`
 }
 
 func (p *program) dataShowCommand() *cli.Command {
@@ -53,13 +53,9 @@ func (p *program) readDataset(ctx context.Context, api *client.Client, ref strin
 	if d.Dataset, err = api.Dataset(ctx, ref); err != nil {
 		return d, err
 	}
-	lineage, err := api.DatasetLineage(ctx, d.ID)
-	if fault := (*wire.Error)(nil); errors.As(err, &fault) && fault.Code == wire.CodeNotFound {
-		return d, nil
-	} else if err != nil {
+	if d.Lineage, err = api.DatasetLineage(ctx, d.ID); err != nil {
 		return d, err
 	}
-	d.Lineage = &lineage
 	if counts, err := api.DatasetCounts(ctx, d.ID); err == nil {
 		d.Counts = &counts
 	} else {
@@ -71,8 +67,7 @@ func (p *program) readDataset(ctx context.Context, api *client.Client, ref strin
 func datasetRows(d shownDataset) [][]string {
 	rows := [][]string{{"id", d.ID}, {"name", d.Name}}
 	add := func(key, value string) { rows = append(rows, []string{key, value}) }
-	if d.Lineage != nil && d.Lineage.Origin != nil {
-		o := d.Lineage.Origin
+	if o := d.Lineage.Origin; o != nil {
 		var columns []string
 		for _, c := range o.Columns {
 			columns = append(columns, c.Field+": "+c.Column)
@@ -82,7 +77,7 @@ func datasetRows(d shownDataset) [][]string {
 		if len(o.ReadAs) > 0 {
 			add("read as", strings.Join(o.ReadAs, "; "))
 		}
-	} else if d.Lineage != nil {
+	} else {
 		add("source", "unknown: the job that created the dataset was deleted")
 	}
 	students := humanize.GroupDigits(d.Students)
@@ -137,8 +132,8 @@ func (p *program) printAnswersOf(what string, all []wire.AnswersOf) error {
 	return p.PrintTable(what+" | ANSWERS | RIGHT", rows)
 }
 
-func (p *program) printLineage(l *wire.DatasetLineage) error {
-	if l == nil || len(l.Jobs) == 0 {
+func (p *program) printLineage(l wire.DatasetLineage) error {
+	if len(l.Jobs) == 0 {
 		return nil
 	}
 	if o := l.Origin; o != nil && len(o.LeftOut)+len(o.Warnings) > 0 {

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -59,12 +58,8 @@ func summarizeCluster(addr string, r doctor.Report, isExplicit bool) finding {
 	return f
 }
 
-// checkReceivers returns a warning for each error of an alert receiver. err is the error of the request that listed
-// them. Coordinators of older releases lack the route.
+// checkReceivers returns a warning for each error of an alert receiver. err is the error of the request that listed them.
 func checkReceivers(failures []wire.ReceiverError, err error) []finding {
-	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
-		return nil
-	}
 	if err != nil {
 		return []finding{{"receivers", "warn", fmt.Sprintf("not checked, because their errors cannot be listed: %v", err)}}
 	}

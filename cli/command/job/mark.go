@@ -3,7 +3,6 @@ package job
 import (
 	"github.com/urfave/cli/v2"
 
-	"cohort/cli/humanize"
 	"cohort/cli/session"
 	"cohort/coordinator/wire"
 )
@@ -57,11 +56,10 @@ func (p *program) markJob(c *cli.Context, m wire.MarkJob, done string) error {
 	return nil
 }
 
-// starredNickname returns a job's nickname, prefixed with an asterisk if the job is starred. Coordinators of the
-// previous release return no nickname.
+// starredNickname returns a job's nickname, prefixed with an asterisk if the job is starred.
 func starredNickname(nickname string, m wire.JobMarks) string {
 	if m.Starred {
 		return "* " + nickname
 	}
-	return humanize.ValueOrDash(nickname)
+	return nickname
 }

@@ -2,7 +2,6 @@ package job
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -40,11 +39,10 @@ func (p *program) jobStatusCommand() *cli.Command {
 // jobHelp describes the JOB argument in help texts.
 const jobHelp = "JOB is a job ID, an ID prefix, a nickname, or a job name. A job name selects its latest run."
 
-// printJobWithMetrics prints a job as JSON, including its training metrics for each epoch. Coordinators of the previous
-// release do not provide the metrics.
+// printJobWithMetrics prints a job as JSON, including its training metrics for each epoch.
 func (p *program) printJobWithMetrics(ctx context.Context, api *client.Client, j wire.JobView) error {
 	m, _, err := api.JobMetrics(ctx, j.ID, 0, 0)
-	if reply, ok := errors.AsType[*wire.Error](err); err != nil && (!ok || reply.Code != wire.CodeNotFound) {
+	if err != nil {
 		return err
 	}
 	return p.PrintJSON(struct {

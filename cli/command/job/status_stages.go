@@ -33,16 +33,10 @@ func (p *program) printStages(stages []wire.StageView) error {
 }
 
 func formatWorkers(s wire.StageView) string {
-	workers := slices.Clone(s.Workers)
-	for _, t := range s.TaskList { // an older coordinator does not list the workers
-		if t.Node != "" && !slices.Contains(workers, t.Node) {
-			workers = append(workers, t.Node)
-		}
+	if len(s.Workers) > report.MaxNamedWorkers {
+		return humanize.Plural(len(s.Workers), "worker")
 	}
-	if len(workers) > report.MaxNamedWorkers {
-		return humanize.Plural(len(workers), "worker")
-	}
-	return humanize.ValueOrDash(strings.Join(workers, ","))
+	return humanize.ValueOrDash(strings.Join(s.Workers, ","))
 }
 
 // reasonWithParts returns a stage's status reason, preceded by the progress of its trials or folds.

@@ -59,8 +59,8 @@ func readShownModel(ctx context.Context, api *client.Client, ref string) (s Mode
 	return s, err
 }
 
-// readCurves reads the curves of a version's evaluation. It returns nil if the version was not evaluated, or if the
-// coordinators run an older release that lacks the route.
+// readCurves reads the curves of a version's evaluation. It returns nil if the version was not evaluated, or if an
+// erasure has deleted the report.
 func readCurves(ctx context.Context, api *client.Client, v wire.VersionView) (*wire.EvaluationCurves, error) {
 	if v.Found == nil {
 		return nil, nil
@@ -72,16 +72,12 @@ func readCurves(ctx context.Context, api *client.Client, v wire.VersionView) (*w
 	return &report.EvaluationCurves, err
 }
 
-// readAdvice asks the cluster whether a version should be retrained. Coordinators of an earlier release give no advice.
+// readAdvice asks the cluster whether a version should be retrained.
 func readAdvice(ctx context.Context, api *client.Client, s ModelShowOutput) (wire.VersionAdvice, error) {
 	if !s.Lineage.Spec.ForgetsWithoutBound() {
 		return wire.VersionAdvice{}, nil
 	}
-	advice, err := api.VersionAdvice(ctx, s.Model, strconv.Itoa(s.Version))
-	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
-		return advice, nil
-	}
-	return advice, err
+	return api.VersionAdvice(ctx, s.Model, strconv.Itoa(s.Version))
 }
 
 func (p *program) printModel(ctx context.Context, api *client.Client, s ModelShowOutput) error {

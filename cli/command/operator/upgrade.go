@@ -42,9 +42,6 @@ func (p *program) upgradeFinishCommand() *cli.Command {
 			return err
 		}
 		u, err := upgradeOf(c.Context, api)
-		if err == nil {
-			err = u.Check() // check on the client, because a leader of the previous release does not support FinishUpgrade
-		}
 		if err != nil {
 			return err
 		}
@@ -62,9 +59,8 @@ tasks.`
 	return c
 }
 
-// upgradeOf derives the upgrade status from requests that the previous release also supports. The order of the requests
-// matters: a coordinator that has just started knows the feature level only once it has a leader. Listing the workers
-// waits for a leader, so that request comes first.
+// upgradeOf returns the upgrade status. The order of the requests matters: a coordinator that has just started knows the feature
+// level only once it has a leader. Listing the workers waits for a leader, so that request comes first.
 func upgradeOf(ctx context.Context, api *client.Client) (wire.Upgrade, error) {
 	nodes, err := api.Nodes(ctx)
 	if err != nil {

@@ -51,9 +51,6 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if extension, _, err := api.Job(c.Context, r.ID, 0, 0); err == nil && extension.Extends == "" {
-		p.Inform("warning: the cluster upgrade is not finished, so the job reads its data again, and repeats all trials if the data has changed")
-	}
 	submit.SuggestCommands(p.Session, c, r.ID)
 	if c.Bool("detach") {
 		return submit.PrintID(p.Session, r)

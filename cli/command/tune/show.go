@@ -41,14 +41,7 @@ func (p *program) tuneShow(c *cli.Context) error {
 		return nil
 	}
 	p.Printf("best is trial %d with a validation AUC of %.4f after %d epochs\n\n", s.Best.Number, s.Best.Value, s.Best.Epochs)
-	values := map[string]string{}
-	for name := range s.Importance {
-		values[name] = "automatic" // coordinators of an earlier release omit the settings that training derives from the data
-	}
-	for name, value := range s.Best.Params {
-		values[name] = report.PlainValue(value)
-	}
-	names := slices.SortedFunc(maps.Keys(values), func(a, b string) int {
+	names := slices.SortedFunc(maps.Keys(s.Best.Params), func(a, b string) int {
 		return cmp.Or(cmp.Compare(s.Importance[b], s.Importance[a]), cmp.Compare(a, b))
 	})
 	rows := make([][]string, len(names))
@@ -57,7 +50,7 @@ func (p *program) tuneShow(c *cli.Context) error {
 		if x, ok := s.Importance[name]; ok {
 			importance = fmt.Sprintf("%.3f", x)
 		}
-		rows[k] = []string{name, values[name], importance}
+		rows[k] = []string{name, report.PlainValue(s.Best.Params[name]), importance}
 	}
 	return p.PrintTable("SETTING | BEST | IMPORTANCE", rows)
 }

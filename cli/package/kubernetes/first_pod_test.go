@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// An installation whose first coordinator has no join list is upgraded in place. That coordinator is then removed and loses its volume.
+// An installation of the latest release is upgraded in place. Its first coordinator is then removed and loses its volume.
 func TestFirstPod_RejoinsAfterUpgradeAndRemoval(t *testing.T) {
 	skipIfShort(t)
 	runInParallel(t)

@@ -22,7 +22,7 @@ const (
 	repository  = "/run/workdir"
 	testdata    = repository + "/cli/package/kubernetes/testdata"
 	previous    = "/run/files/previous" // the source and the binary of the last release without authentication
-	released    = "/run/files/released" // the same for the last release whose first coordinator has no join list
+	released    = "/run/files/released" // the same for the latest release
 	nodeAddress = "10.200.0.1"
 )
 

@@ -117,13 +117,15 @@ class VersionTest(unittest.TestCase):
         self.assertEqual(repr(model), "<cohort model renamed@1>")
 
 
-class OlderClusterTest(unittest.TestCase):
-    def test_a_response_of_another_version_is_rejected(self) -> None:
-        versions = ["4", "5"]  # the deployment changes between the requests of one call
+class ChangingDeploymentTest(unittest.TestCase):
+    def test_a_version_that_stops_serving_during_a_call_is_reported(self) -> None:
+        responses = [Answer(b'{"predictions": [{"add": 0.5}]}', 0)]  # the deployment changes after the first request
 
         def respond(_method: str, path: str, *_: object, **__: object) -> Answer:
             if path == "/invocations":
-                return Answer(b'{"predictions": [{"add": 0.5}]}', 0, version=versions.pop(0))
+                if not responses:
+                    raise cohort.Conflict("sums@4 has no replica")
+                return responses.pop()
             bodies: dict[str, Any] = {
                 "/v1/columns": {"columns": {}},
                 "/v1/deployments/sums": {"routes": [{"version": 4, "percent": 0}, {"version": 5, "percent": 100}]},

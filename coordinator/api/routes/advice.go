@@ -45,7 +45,7 @@ func retrainingAdvice(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (
 	if manifest.Spec.Forgetting == jobfile.ForgettingUnbounded {
 		advice.Retrain += "Remove model.forgetting from its job file and run the job again."
 	} else {
-		advice.Retrain += "Run its job file again; new jobs have a floor on forgetting once the cluster upgrade is finished."
+		advice.Retrain += "Run its job file again; new jobs have a floor on forgetting."
 	}
 	return advice, nil
 }

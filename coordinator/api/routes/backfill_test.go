@@ -19,7 +19,6 @@ stages: [{name: a, kind: noop}]
 
 func TestPlanBackfill_ReportsRunsWithoutStartingThem(t *testing.T) {
 	b := newBench(t)
-	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	ctx := t.Context()
 	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: nightly}); err != nil {
 		t.Fatal(err)
@@ -55,7 +54,6 @@ func TestPlanBackfill_ReportsRunsWithoutStartingThem(t *testing.T) {
 
 func TestSchedule_ReportsNextRunTimes(t *testing.T) {
 	b := newBench(t)
-	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	ctx := t.Context()
 	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: nightly}); err != nil {
 		t.Fatal(err)
@@ -83,7 +81,6 @@ func TestSchedule_ReportsNextRunTimes(t *testing.T) {
 
 func TestBackfill_IsRejectedIfItsRunsCannotStart(t *testing.T) {
 	b := newBench(t)
-	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	const spec = "name: scores\nkind: score\nschedule: 0 3 * * *\nsource: {kind: attempts}\nscore: {model: m, to: s3://bucket/now.csv}\n"
 	b.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{
 		Name: "scores", Kind: "score", Spec: spec, When: jobfile.ScheduleSpec{Cron: "0 3 * * *", Zone: "UTC"},

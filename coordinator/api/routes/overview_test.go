@@ -35,12 +35,6 @@ func TestMarkJob_ValidatesAndStoresNicknameAndStar(t *testing.T) {
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 2)
 	b.trainedJob("demo-a2", "demo", "lr: 0.02", 2)
 	mark := wire.MarkJob{Nickname: new("früh-2"), Starred: new(true)}
-	if b.state.Read().Level() < wire.FeatureLevel {
-		if _, err := b.api.MarkJob(t.Context(), "demo-a1", mark); code(err) != wire.CodeConflict || !strings.Contains(err.Error(), "upgrade") {
-			t.Errorf("before the upgrade is finished: %v", err)
-		}
-		b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-	}
 	if _, err := b.api.MarkJob(t.Context(), "demo-a1", mark); err != nil {
 		t.Fatal(err)
 	}

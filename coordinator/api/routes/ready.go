@@ -83,7 +83,7 @@ func (a *api) checkVote() error {
 // leader skips the checks of its disk and attempt index.
 const headerLogOnly = "Cohort-Log-Only"
 
-// The values of headerLogOnly. Older releases treat both as askForIndex.
+// The values of headerLogOnly.
 const (
 	askForIndex  = "true"   // the leader responds with its applied index
 	askForWrites = "writes" // the same, unless it cannot commit

@@ -7,8 +7,6 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
@@ -25,7 +23,7 @@ func (l applyingLeader) Propose(_ context.Context, env wire.Envelope) (wire.Outc
 	return l.store.Apply(l.store.Read().Index()+1, env), nil
 }
 
-func TestTaskRoutes_KeepOutputOfOlderWorkersPrivate(t *testing.T) {
+func TestTaskRoutes_KeepConsoleOutputOutOfErrors(t *testing.T) {
 	t.Parallel()
 	store := state.New()
 	a := &api{Deps: Deps{State: store, Consensus: applyingLeader{store: store}}.withDefaults()}
@@ -48,9 +46,6 @@ func TestTaskRoutes_KeepOutputOfOlderWorkersPrivate(t *testing.T) {
 		t.Fatal(err)
 	}
 	assigned := reply.Assignments[0]
-	if diff := cmp.Diff(wire.ExecSettings{Command: []string{"sh"}, Private: true}, assigned.Stage.ExecSettings()); diff != "" {
-		t.Errorf("settings (-want +got):\n%s", diff)
-	}
 
 	result := wire.TaskResult{Task: "j/s/0", Token: assigned.Task.Token, Cause: wire.CauseFatal, Error: "exec: sh: exit code 3: grace"}
 	if _, err := a.reportResult(r, result); err != nil {

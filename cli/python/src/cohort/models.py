@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import warnings
-from contextlib import suppress
 from typing import TYPE_CHECKING, Any, cast
 
-from cohort.errors import Conflict, NotFound
+from cohort.errors import NotFound
 from cohort.frames import FIELDS, TIME_FIELDS, check_frame, new_frame, split_by_student
 from cohort.jobfile import section_of
 from cohort.students import date_as_sent
@@ -78,22 +77,12 @@ class Models:
             params["skills"] = [str(s) for s in skills]
         rows: list[dict[str, object]] = []
         for students, frame in split_by_student(data, names):
-            answer = self._invoke(model, {"dataframe_split": frame, "params": params})
+            body = {"dataframe_split": frame, "params": params}
+            answer = self._transport.request("POST", "/invocations", body, query={"model": model}).json()
             for warning in answer.get("warnings", []):
                 warnings.warn(warning, stacklevel=2)
             rows += [{"student": s, **p} for s, p in zip(students, answer["predictions"], strict=True)]
         return new_frame(rows).set_index("student")
-
-    def _invoke(self, model: str | None, body: Mapping[str, object]) -> Any:
-        """Request predictions, and check which version responded, because older clusters ignore the version."""
-        response = self._transport.request("POST", "/invocations", body, query={"model": model})
-        name, _, version = (model or "").partition("@")
-        if version.isdecimal() and response.version and int(response.version) != int(version):
-            raise Conflict(
-                f"{name}@{response.version} responded instead of {model}: "
-                "upgrade the cluster to select a version, or pass the model's name without a version"
-            )
-        return response.json()
 
     def _serving_versions(self, model: str) -> list[int]:
         """Return the versions of a model that receive traffic."""
@@ -127,8 +116,7 @@ class Models:
                 raise ValueError(f"{field}={name!r}: data has no such column; its columns are {', '.join(header)}")
         found: dict[str, Any] = {"columns": {}}
         if any(field not in named for field in FIELDS):
-            with suppress(NotFound):  # older clusters do not have this endpoint
-                found = self._transport.request("POST", "/v1/columns", {"header": header}).json()
+            found = self._transport.request("POST", "/v1/columns", {"header": header}).json()
         known = found["columns"]
         known["correct"] = known.get("correct", {}).get("column", "")
         known.update(named)

@@ -86,18 +86,6 @@ test('the keyboard reaches the grid in four keys, and passes its headers in one'
   await expect.poll(columns).toHaveLength(15)
 })
 
-test('with a leader of an older release, the grid appears without a verdict', async () => {
-  await page.route(/students\/standing/, (route) => {
-    const url = new URL(route.request().url())
-    if (url.searchParams.has('fields')) return route.fulfill({ status: 400, json: { code: 'invalid' } })
-    url.searchParams.delete('work')
-    return route.continue({ url: url.href })
-  })
-  await show(hash)
-  await page.getByText('cannot say who needs help').waitFor()
-  expect(await columns()).toContain('Angles')
-})
-
 test('a class whose histories may be incomplete gets a warning', async () => {
   await page.route(/students\/standing/, async (route) => {
     const json = await (await route.fetch()).json()

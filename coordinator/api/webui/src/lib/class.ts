@@ -1,6 +1,6 @@
 // The data of the Class screen: the list of students, and each student's progress.
 
-import { type ApiError, write } from './api'
+import { write } from './api'
 import { latestAnswerMs, type Period, periodOf } from './period'
 import type { Standing } from './progress'
 
@@ -25,13 +25,10 @@ export function formatIds(ids: string[]): string {
   return ids.map((id) => (/[\r\n,;\t"]/.test(id) ? `"${id.replaceAll('"', '""')}"` : id)).join('\n')
 }
 
-// readBatch asks for progress only. A leader of an older release rejects that, and is asked for all fields.
+// readBatch asks for progress only.
 async function readBatch(students: string[], query: Record<string, string>): Promise<Standing[]> {
-  const path = `/v1/students/standing?${new URLSearchParams({ ...query, progress: 'true' })}`
-  const ask = (fields: string) => write<{ students: Standing[] }>(path + fields, { students })
-  const reply = await ask('&fields=').catch((error: ApiError) =>
-    error.code === 'invalid' ? ask('') : Promise.reject(error),
-  )
+  const path = `/v1/students/standing?${new URLSearchParams({ ...query, progress: 'true', fields: '' })}`
+  const reply = await write<{ students: Standing[] }>(path, { students })
   return reply.students
 }
 

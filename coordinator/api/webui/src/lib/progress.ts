@@ -70,9 +70,8 @@ export function byUrgency(a: Skill, b: Skill): number {
   )
 }
 
-// progressOf counts all answers as current if the leader runs an older release, which sends no work.
 export function progressOf({ student, progress, work }: Standing): Progress {
-  const inPeriod = new Map(Object.entries(work?.skills ?? progress?.skills ?? {}))
+  const inPeriod = new Map(Object.entries(work?.skills ?? {}))
   const skills = Object.entries(progress?.skills ?? {})
     .map(([name, k]) => ({
       name,

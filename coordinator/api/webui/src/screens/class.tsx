@@ -19,7 +19,6 @@ import {
   ModelChoice,
   NoModel,
   noAnswersMeans,
-  OlderLeader,
   PeriodChoice,
   TimeNotes,
 } from './student-parts'
@@ -129,21 +128,15 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
   return (
     <>
       <TimeNotes period={period} date={query.get('at') ?? ''} />
-      {all.some((s) => s.work) ? (
-        <>
-          <p class="period">
-            <strong>{period.text}:</strong> {count(students.length)} of{' '}
-            {plural(students.length + absent.length, 'student')} practised, and{' '}
-            {percent(total.correct / total.answers)} of their answers were correct.
-          </p>
-          <div class="verdicts">
-            <HelpToday grid={grid} isPast={period.isPast} shortId={shortId} linkTo={linkTo} />
-            <TeachAgain skills={grid.toTeach} shortId={shortId} />
-          </div>
-        </>
-      ) : (
-        <OlderLeader />
-      )}
+      <p class="period">
+        <strong>{period.text}:</strong> {count(students.length)} of{' '}
+        {plural(students.length + absent.length, 'student')} practised, and{' '}
+        {percent(total.correct / total.answers)} of their answers were correct.
+      </p>
+      <div class="verdicts">
+        <HelpToday grid={grid} isPast={period.isPast} shortId={shortId} linkTo={linkTo} />
+        <TeachAgain skills={grid.toTeach} shortId={shortId} />
+      </div>
       <Notes all={all} />
       <Heatmap grid={grid} filter={query.get('skills') ?? ''} linkTo={linkTo} />
       {absent.length > 0 && (

@@ -191,9 +191,7 @@ function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
             </button>
           </span>
         </div>
-        {differences.error && differences.error.code !== 'not_found' && (
-          <p class="fault">{differences.error.message}</p>
-        )}
+        {differences.error && <p class="fault">{differences.error.message}</p>}
         <RunTable
           settings={arrangeSettings(effective)}
           rows={rows}

@@ -107,8 +107,7 @@ function Report({ reply, query, changed, showMore }: ReportProps) {
   const plot = useRef<HTMLDivElement>(null)
   const operator = useMay('operator')
   const { summary } = reply
-  if (!summary)
-    return <p class="note">The leader runs an older release. Open its web UI, or finish the upgrade.</p>
+  if (!summary) return null // the request asks for a summary, but the type does not show that
   const resolved = <Resolved all={summary.resolutions ?? []} mayUndo={operator} changed={changed} />
   if (summary.reported === 0) {
     return (

@@ -4,7 +4,6 @@ import type { Marked } from '../lib/types'
 import { Act } from '../ui/act'
 import { Ask } from '../ui/ask'
 
-// nicknameOf returns a run's nickname, or its ID if the leader runs an older release without nicknames.
 export function nicknameOf(run: Marked): string {
   return run.nickname ?? run.id
 }

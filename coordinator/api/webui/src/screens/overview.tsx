@@ -2,14 +2,14 @@ import type { Overview } from '../lib/findings'
 import { duration, plural } from '../lib/format'
 import { jobsPath, progressOf, runningFirst } from '../lib/jobs'
 import { useLive } from '../lib/live'
-import { link, type Route } from '../lib/route'
+import { link } from '../lib/route'
 import type { Job } from '../lib/types'
 import { Detail, Name } from '../ui/clamp'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { NeedsAttention } from './attention'
 import { JobTable } from './job-table'
-import { Jobs, NoJobYet, useOverview } from './jobs'
+import { NoJobYet, useOverview } from './jobs'
 import { LiveCharts, Production } from './production'
 
 const newestJobs = 10
@@ -17,10 +17,9 @@ const runningShown = 5
 
 // OverviewScreen shows the items that need attention, the production models, the running jobs and the newest
 // jobs.
-export function OverviewScreen({ route }: { route: Route }) {
+export function OverviewScreen() {
   const overview = useOverview()
   const jobs = useLive<Job[]>(jobsPath(new URLSearchParams(), newestJobs), '3s')
-  if (overview.error?.code === 'not_found') return <Jobs route={route} /> // an older leader has no overview
   return (
     <>
       <h1>Overview</h1>

@@ -10,7 +10,7 @@ const maxListedMoves = 6
 // Traffic charts a model's requests, errors and latency in the last hour, and marks the steps of rollouts.
 export function Traffic({ model }: { model: string }) {
   const history = useOnce<TrafficHistory>(path('deployments', model, 'history'), useNow())
-  if (history.error?.code === 'not_found') return null // the leader runs an older release
+  if (history.error?.code === 'not_found') return null // the gateway does not route to the model yet
   return <Loaded live={history}>{(h) => <LastHour history={h} />}</Loaded>
 }
 
@@ -27,12 +27,6 @@ function LastHour({ history: h }: { history: TrafficHistory }) {
         {isWholeHour ? 'Last hour' : `Since ${clockTime(h.since_ms)}`}: {plural(requests, 'request')},{' '}
         {plural(errors, 'error')}
       </h3>
-      {h.uncounted && (
-        <p class="note wait">
-          Requests to these coordinators are missing, because they ran an older release:{' '}
-          {h.uncounted.join(', ')}
-        </p>
-      )}
       {requests > 0 && <TrafficCharts history={h} />}
       {requests > 0 && moves.length > 1 && <p>Rollout steps (dashed lines): {moves.join(' → ')}</p>}
     </>

@@ -88,15 +88,6 @@ export function HistoryWarning({ of: warning }: { of: string | undefined }) {
   )
 }
 
-// OlderLeader replaces the verdicts during a rolling upgrade.
-export function OlderLeader() {
-  return (
-    <p class="note wait">
-      Until the cluster's upgrade is complete, this screen counts all answers and cannot say who needs help.
-    </p>
-  )
-}
-
 // DateChoice sets the URL parameter "at".
 export function DateChoice({ date }: { date: string }) {
   return (

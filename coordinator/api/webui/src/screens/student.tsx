@@ -17,7 +17,6 @@ import {
   ModelChoice,
   NoModel,
   noAnswersMeans,
-  OlderLeader,
   PeriodChoice,
   TimeNotes,
 } from './student-parts'
@@ -127,8 +126,8 @@ function Work({ path, period, date }: { path: string; period: Period; date: stri
       <>
         <TimeNotes period={period} date={date} />
         <HistoryWarning of={s.warning} />
-        {s.work ? <Summary progress={progress} period={period} /> : <OlderLeader />}
-        <CurrentWork progress={progress} period={s.work ? period.text : 'all answers'} />
+        <Summary progress={progress} period={period} />
+        <CurrentWork progress={progress} period={period.text} />
         <ProgressChart milestones={s.work?.milestones ?? []} />
         <EarlierWork progress={progress} />
         {s.model ? (
