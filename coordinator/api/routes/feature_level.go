@@ -24,7 +24,10 @@ func (a *api) withFeatureLevel(next http.Handler) http.Handler {
 // checkMigration returns an error that names the voters for which the migration of outdated data waits.
 func (a *api) checkMigration() error {
 	level := a.State.Read().Level()
-	if leader, _ := a.Consensus.Leader(); leader == "" || !featurelevel.IsOutdated(level) {
+	if !featurelevel.IsOutdated(level) {
+		return nil
+	}
+	if leader, _ := a.Consensus.Leader(); leader == "" {
 		return nil
 	}
 	return wire.CheckMigration(level, featurelevel.Newest, a.Members.List())

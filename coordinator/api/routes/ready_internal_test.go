@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/membership"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // leaderless is a node that knows no leader.
@@ -65,20 +66,20 @@ func TestReady_FailsUntilFollowerCatchesUp(t *testing.T) {
 		a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		return w.Code, w.Body.String()
 	}
-	apply := func(index uint64) {
-		env, err := state.Envelope(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: int(index) - 4}, "test", "")
+	apply := func(index uint64, level int) {
+		env, err := state.Envelope(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level}, "test", "")
 		if out := a.State.Apply(index, env); err != nil || out.Code != wire.OK {
 			t.Fatalf("%v %v", out, err)
 		}
 	}
-	apply(6)
+	apply(6, featurelevel.Oldest)
 	if status, body := ask("/ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "c1 is behind: it has applied log entry 6, and the leader has applied entry 7") {
 		t.Errorf("one entry behind: %d %s", status, body)
 	}
 	if status, body := ask("/live"); status != http.StatusOK || !strings.Contains(body, `"live":true`) {
 		t.Errorf("one entry behind, live: %d %s", status, body)
 	}
-	apply(7)
+	apply(7, featurelevel.Newest)
 	if status, body := ask("/ready"); status != http.StatusOK || !strings.Contains(body, `"leader":"c2"`) {
 		t.Errorf("caught up: %d %s", status, body)
 	}
