@@ -110,19 +110,13 @@ const importBytesPerFileByte, importBuffers = 8, 80 << 20
 // Beyond largeImport bytes, an import's memory grows by less than half of the file's size.
 const largeImport = 1 << 30
 
-// EstimateImport returns how many MB importing a file of size bytes adds to a worker's memory use at the given feature level,
+// EstimateImport returns how many MB importing a file of size bytes adds to a worker's memory use,
 // or 0 if the amount is negligible. A compressed file needs more, by an unknown amount.
-func EstimateImport(size int64, level int) int64 {
+func EstimateImport(size int64) int64 {
 	if size*importBytesPerFileByte < negligible {
 		return 0
 	}
-	if level < featurelevel.SpilledImports {
-		return (size*importBytesPerFileByte + negligible) >> 20
-	}
-	bytes := min(size*importBytesPerFileByte, importBuffers+size*3/2)
-	if level >= featurelevel.PackedHistories {
-		bytes = min(bytes, largeImport+size/2)
-	}
+	bytes := min(size*importBytesPerFileByte, importBuffers+size*3/2, largeImport+size/2)
 	return (bytes + negligible) >> 20
 }
 
