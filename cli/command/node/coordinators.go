@@ -9,6 +9,7 @@ import (
 	"cohort/cli/report"
 	"cohort/cli/session"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (p *program) nodeCoordinatorsCommand() *cli.Command {
@@ -26,11 +27,11 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		if u := wire.UpgradeOf(s.Level, all); s.Index > 0 && u.Pending() {
+		if u := wire.UpgradeOf(s.Level, all); s.Index > 0 && u.Pending() && !featurelevel.IsOutdated(s.Level) {
 			p.Inform("upgrade %s (cohort operator upgrade finish)", report.UpgradeText(u))
 		}
 		p.explainCoordinators(all)
-		if s.Leader == "" {
+		if s.Leader == "" || featurelevel.IsOutdated(s.Level) {
 			if err := api.CheckWrites(c.Context); err != nil {
 				p.Inform("the cluster is not accepting writes: %v", err)
 			}

@@ -33,7 +33,7 @@ func (a *api) checkMigration() error {
 	return wire.CheckMigration(level, featurelevel.Newest, a.Members.List())
 }
 
-// checkWorkerLevel refuses the registration of a worker that is older than the previous release.
+// checkWorkerLevel refuses a worker that is older than the previous release.
 func checkWorkerLevel(r *http.Request, n *wire.Node) error {
 	level, err := strconv.Atoi(r.Header.Get(wire.HeaderFeatureLevel))
 	// The workers of level 29 report no level, but they are the first to run this version of a stage.
