@@ -102,8 +102,9 @@ func (p *Session) PrintAligned(rows [][]string) error {
 	return nil
 }
 
-// PrintList prints a list as JSON, as IDs only (--quiet), or as a table, depending on the flags.
-func PrintList[T any](p *Session, list []T, id func(T) string, header string, row func(T) []string) error {
+// PrintList prints a list as JSON, as IDs only (--quiet), or as a table, depending on the flags. The table omits each optional
+// column that has only dashes.
+func PrintList[T any](p *Session, list []T, id func(T) string, header string, row func(T) []string, optional ...string) error {
 	if p.Format == "json" {
 		if list == nil {
 			list = []T{}
@@ -116,9 +117,10 @@ func PrintList[T any](p *Session, list []T, id func(T) string, header string, ro
 		}
 		return nil
 	}
-	rows := make([][]string, len(list))
-	for k, v := range list {
-		rows[k] = row(v)
+	rows := [][]string{strings.Split(header, " | ")}
+	for _, v := range list {
+		rows = append(rows, row(v))
 	}
-	return p.PrintTable(header, rows)
+	textfit.DropEmptyColumns(rows, optional)
+	return p.PrintRows(rows)
 }

@@ -48,6 +48,19 @@ func FitsSideBySide(rows [][]string, width int) bool {
 	return width == 0 || len(chooseLayout(normalizeRows(rows), width).below) == 0
 }
 
+// DropEmptyColumns removes each column that has one of the given headers and only empty cells or dashes. The first row is the header.
+func DropEmptyColumns(rows [][]string, headers []string) {
+	for _, header := range headers {
+		column := slices.Index(rows[0], header)
+		if column < 0 || !isEmptyColumn(rows, column) {
+			continue
+		}
+		for k, row := range rows {
+			rows[k] = slices.Delete(row, column, column+1)
+		}
+	}
+}
+
 // normalizeRows returns a copy in which all rows have the same length, and no cell has a tab or a line break.
 func normalizeRows(rows [][]string) [][]string {
 	columns := len(columnWidths(rows))

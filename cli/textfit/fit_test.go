@@ -139,3 +139,15 @@ func TestFitsSideBySide_DependsOnTheWidth(t *testing.T) {
 		}
 	}
 }
+
+func TestDropEmptyColumns_DropsOnlyNamedColumnsWithoutValues(t *testing.T) {
+	t.Parallel()
+	rows := [][]string{{"ID", "ZONE", "RACK", "NOTE"}, {"a", "-", "-", "-"}, {"b", "", "0", "-"}}
+
+	textfit.DropEmptyColumns(rows, []string{"ZONE", "RACK", "ABSENT"})
+
+	want := [][]string{{"ID", "RACK", "NOTE"}, {"a", "-", "-"}, {"b", "0", "-"}}
+	if diff := cmp.Diff(want, rows); diff != "" {
+		t.Errorf("rows (-want +got):\n%s", diff)
+	}
+}

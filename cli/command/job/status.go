@@ -70,6 +70,9 @@ func (p *program) printJob(ctx context.Context, api *client.Client, j wire.JobVi
 	if j.Owner != "" {
 		p.Printf(" by %s", humanize.OneLine(j.Owner))
 	}
+	if j.Pool != "" {
+		p.Printf(" to the pool %s", j.Pool)
+	}
 	if j.Ended > 0 {
 		p.Printf(", took %s", humanize.FormatDuration(time.Duration(j.Ended-j.Submitted)*time.Millisecond))
 	}

@@ -40,13 +40,14 @@ func (p *program) nodeListCommand() *cli.Command {
 			return err
 		}
 		err = session.PrintList(p.Session, nodes, func(n wire.NodeView) string { return n.ID },
-			"ID | STATUS | ALIVE | CORES | MEMORY | CPU | RAM | KERNELS | ADDRESS | TASKS", func(n wire.NodeView) []string {
+			"ID | STATUS | ALIVE | CORES | MEMORY | CPU | RAM | KERNELS | ADDRESS | TASKS | POOL", func(n wire.NodeView) []string {
 				cpu, ram := machineUse(n.Machine)
 				return []string{
 					n.ID, workerStatus(n), fmt.Sprint(n.Alive), usedOfAll(n.Used.Cores, n.Resources.Cores),
 					usedMemory(n), cpu, ram, humanize.ValueOrDash(n.Kernels), humanize.ValueOrDash(n.Addr), fmt.Sprint(len(n.Tasks)),
+					humanize.ValueOrDash(n.Pool),
 				}
-			})
+			}, "POOL")
 		if err != nil || p.Format == "json" || p.Quiet {
 			return err
 		}
@@ -56,7 +57,7 @@ func (p *program) nodeListCommand() *cli.Command {
 	})
 	c.Description = `CORES and MEMORY show how much of the worker's capacity is allocated to tasks. The memory of
 small tasks is not counted, nor are the idle cores that tasks borrow. CPU and RAM show the actual
-usage of the whole machine.
+usage of the whole machine. The column POOL appears if a worker has a pool.
 
 If workers have GPUs, a second table shows each GPU's measured usage. A dash means that the GPU
 does not support the value, or that the worker cannot read it.`
@@ -151,6 +152,7 @@ func (p *program) nodeStatusCommand() *cli.Command {
 			{"status", workerStatus(n)},
 			{"reason", humanize.ValueOrDash(humanize.OneLine(cmp.Or(n.Reason, n.DescribeSuspensions())))},
 			{"alive", fmt.Sprint(n.Alive)},
+			{"pool", humanize.ValueOrDash(n.Pool)},
 			{"cores given to tasks", usedOfAll(n.Used.Cores, n.Resources.Cores)},
 			{"memory given to tasks", fmt.Sprintf("%s of %s",
 				bytesize.Format(n.Used.MemoryMB<<20), bytesize.Format(n.Resources.MemoryMB<<20))},
