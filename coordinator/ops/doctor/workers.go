@@ -2,13 +2,14 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"cohort/coordinator/wire"
 )
 
 // checkWorkers reports the addresses of workers to which the leader cannot connect, the workers that share an ID, and the
-// suspended workers and GPUs. It fails if all workers are down.
+// suspended workers and GPUs. It warns if every worker has a pool, and fails if all workers are down.
 func checkWorkers(nodes []wire.NodeView) []Finding {
 	if len(nodes) == 0 {
 		return nil
@@ -33,8 +34,14 @@ func checkWorkers(nodes []wire.NodeView) []Finding {
 			faults = append(faults, text)
 		}
 	}
+	if !slices.ContainsFunc(nodes, isLiveWithoutPool) {
+		faults = append(faults, "every worker that is up has a pool, so model replicas and jobs without a pool cannot run: "+
+			"start a worker without a pool")
+	}
 	return []Finding{Summarize("workers", "the leader reports no unreachable or suspended worker", faults)}
 }
+
+func isLiveWithoutPool(n wire.NodeView) bool { return n.Status != wire.NodeDown && n.Pool == "" }
 
 // countLive counts the workers that are not down.
 func countLive(nodes []wire.NodeView) (count int) {

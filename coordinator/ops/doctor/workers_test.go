@@ -45,3 +45,23 @@ func TestCheckWorkers_WarnsOfASharedID(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestCheckWorkers_WarnsIfEveryWorkerHasAPool(t *testing.T) {
+	t.Parallel()
+	pooled := wire.NodeView{Node: wire.Node{Status: wire.NodeReady, Pool: "research"}}
+	for name, c := range map[string]struct {
+		second wire.Node
+		want   string
+	}{
+		"another pool":      {wire.Node{Status: wire.NodeReady, Pool: "gpu"}, "warn"},
+		"no pool":           {wire.Node{Status: wire.NodeReady}, "ok"},
+		"no pool, but down": {wire.Node{Status: wire.NodeDown}, "warn"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := checkWorkers([]wire.NodeView{pooled, {Node: c.second}})[0]
+			if got.Status != c.want {
+				t.Errorf("got %v, want the status %s", got, c.want)
+			}
+		})
+	}
+}
