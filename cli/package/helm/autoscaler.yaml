@@ -10,6 +10,9 @@
 #          metricsQuery: sum(max by (state) (<<.Series>>{<<.LabelMatchers>>}))
 #
 # 4. Run: kubectl -n learning apply -f autoscaler.yaml
+#
+# To scale GPU workers that have a pool, set gpuWorkers.autoscaling.enabled=true, and apply a copy of this file. In the copy,
+# replace cohort-worker with cohort-gpu-worker, and select the pool with {key: pool, operator: In, values: [NAME]}.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:
@@ -27,6 +30,8 @@ spec:
             matchExpressions:
               # Pending tasks are "waiting" or "tried_again". Without "placed", the autoscaler would remove busy workers.
               - {key: state, operator: In, values: [waiting, tried_again, placed]}
+              # These workers cannot run the tasks of a pool. Prometheus treats the other tasks' empty label as absent.
+              - {key: pool, operator: DoesNotExist}
         target: {type: AverageValue, averageValue: "1"}   # tasks per worker; a model replica counts as a task
   behavior:
     scaleDown:

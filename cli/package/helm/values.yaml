@@ -52,6 +52,7 @@ gpuWorkers:                  # workers with dedicated GPUs; see "cohort docs gpu
   replicas: 0
   image: ""                  # needs the binary from "make build-gpu"; empty appends -gpu to image.repository
   runtimeClassName: ""       # for example nvidia, unless the NVIDIA runtime is the nodes' default
+  pool: ""                   # reserves these workers for the jobs that have this pool; see "cohort docs sharing"
   gpus: 1
   resourceName: nvidia.com/gpu # or a MIG resource, such as nvidia.com/mig-1g.10gb
   cores: 4

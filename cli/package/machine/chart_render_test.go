@@ -163,6 +163,21 @@ func TestChart_GPUWorkersCanRequestAMIGResource(t *testing.T) {
 	}
 }
 
+func TestChart_GivesOnlyGPUWorkersTheirPool(t *testing.T) {
+	for values, want := range map[string]any{"gpus=1": nil, "pool=research": "research", "pool=4090": "4090"} {
+		files := mustRender(t, chartDir, nil, "gpuWorkers.replicas=1,gpuWorkers."+values).object(t, "ConfigMap/learn-files").Data
+		for name, want := range map[string]any{"workers.yaml": nil, "gpuWorkers.yaml": want} {
+			var config map[string]any
+			if err := yaml.Unmarshal([]byte(files[name]), &config); err != nil {
+				t.Fatal(err)
+			}
+			if got := config["pool"]; got != want {
+				t.Errorf("%s: the pool of %s is %#v, want %#v", values, name, got, want)
+			}
+		}
+	}
+}
+
 func TestChart_GPUWorkersHaveTheirOwnImageAndRuntime(t *testing.T) {
 	for values, want := range map[string][2]string{
 		"image.tag=2":                      {"cohort-gpu:2", ""},

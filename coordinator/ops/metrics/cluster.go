@@ -22,11 +22,14 @@ func (s *scrape) collectScheduler() {
 	status := map[wire.NodeStatus]int{}
 	free := 0
 	used := 0
-	placed := 0
+	// An autoscaler cannot scale down without a value, so idle pools export zeros.
+	pools := map[string]taskCounts{"": {}}
 	for _, n := range s.v.Nodes(nil) {
 		status[n.Status]++
 		tasks := s.v.TasksOf(nil, n.ID)
-		placed += len(tasks)
+		count := pools[n.Pool]
+		count.placed += len(tasks)
+		pools[n.Pool] = count
 		if !n.Usable() {
 			continue
 		}
@@ -40,27 +43,32 @@ func (s *scrape) collectScheduler() {
 	}
 	s.put("worker_cores", float64(used), "used")
 	s.put("worker_cores", float64(free-used), "free")
-	s.put("scheduler_tasks", float64(placed), "placed")
-	s.collectQueue()
+	s.countQueue(pools)
+	for pool, count := range pools {
+		s.put("scheduler_tasks", float64(count.placed), "placed", pool)
+		s.put("scheduler_tasks", float64(count.waiting), "waiting", pool)
+		s.put("scheduler_tasks", float64(count.retried), "tried_again", pool)
+	}
 }
 
-// collectQueue counts the runnable tasks that are not assigned to a worker.
-func (s *scrape) collectQueue() {
-	waiting := 0
-	retried := 0
+// taskCounts holds the number of a pool's tasks in each state.
+type taskCounts struct{ placed, waiting, retried int }
+
+// countQueue adds the runnable tasks that are not assigned to a worker to the counts of their pools.
+func (s *scrape) countQueue(pools map[string]taskCounts) {
 	for _, j := range s.v.OpenJobs() {
+		count := pools[j.Pool]
 		for st := range s.v.Ready(j.ID) {
 			for k := range s.v.Pending(j.ID, st.Name) {
 				if k.Attempt > 0 {
-					retried++
+					count.retried++
 				} else {
-					waiting++
+					count.waiting++
 				}
 			}
 		}
+		pools[j.Pool] = count
 	}
-	s.put("scheduler_tasks", float64(waiting), "waiting")
-	s.put("scheduler_tasks", float64(retried), "tried_again")
 }
 
 // collectJobs counts the jobs by status, and exports the training metrics of the newest jobs.

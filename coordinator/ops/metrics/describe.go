@@ -35,7 +35,8 @@ func describeMetrics() map[string]desc {
 
 	gauge("workers", "Number of workers by status: ready, draining or down.", "status")
 	gauge("worker_cores", "CPU cores of ready workers. The 'use' label is either 'used' (reserved by tasks) or 'free'.", "use")
-	gauge("scheduler_tasks", "Tasks of active jobs, by state: 'placed' (assigned to a worker), 'waiting' (not yet assigned) or 'tried_again' (waiting for a retry).", "state")
+	gauge("scheduler_tasks", "Tasks of active jobs, by state: 'placed' (assigned to a worker), 'waiting' (not yet assigned) or "+
+		"'tried_again' (waiting for a retry). The 'pool' label is empty for tasks without a pool.", "state", "pool")
 	gauge("jobs", "Number of jobs by status, without the jobs that run replicas.", "status")
 
 	describeTraining(gauge, counter)

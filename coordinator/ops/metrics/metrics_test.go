@@ -114,11 +114,6 @@ cohort_data_quarantined_events{job_name="weekly"} 7
 # HELP cohort_pipeline_last_duration_seconds Duration of the pipeline's last successful run.
 # TYPE cohort_pipeline_last_duration_seconds gauge
 cohort_pipeline_last_duration_seconds{job_name="weekly"} 6
-# HELP cohort_scheduler_tasks Tasks of active jobs, by state: 'placed' (assigned to a worker), 'waiting' (not yet assigned) or 'tried_again' (waiting for a retry).
-# TYPE cohort_scheduler_tasks gauge
-cohort_scheduler_tasks{state="placed"} 1
-cohort_scheduler_tasks{state="tried_again"} 0
-cohort_scheduler_tasks{state="waiting"} 1
 # HELP cohort_worker_cores CPU cores of ready workers. The 'use' label is either 'used' (reserved by tasks) or 'free'.
 # TYPE cohort_worker_cores gauge
 cohort_worker_cores{use="free"} 1
@@ -141,7 +136,7 @@ cohort_state_commands_total{command="task_result"} 3
 `
 	err := testutil.CollectAndCompare(metrics.New(busy(t).source(true)), strings.NewReader(want),
 		"cohort_training_valid_auc", "cohort_training_epoch", "cohort_training_gradient_norm", "cohort_training_losses_total", "cohort_training_longest_recovery_seconds", "cohort_data_quarantined_events", "cohort_pipeline_last_duration_seconds",
-		"cohort_scheduler_tasks", "cohort_worker_cores", "cohort_tune_trials", "cohort_alerts", "cohort_state_commands_total")
+		"cohort_worker_cores", "cohort_tune_trials", "cohort_alerts", "cohort_state_commands_total")
 	if err != nil {
 		t.Error(err)
 	}

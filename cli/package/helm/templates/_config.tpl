@@ -70,5 +70,8 @@ the others add it back. Argument: dict "root" $ "i" $i.
 {{- $file = merge $file (dict "listen" "0.0.0.0:7075" "serve" "0.0.0.0:7076" "metrics" "0.0.0.0:7080") }}
 {{- $_ := set $file "coordinators" (include "cohort.addresses" .root | fromJsonArray) }}
 {{- $_ := set $file "cores" (int .values.cores) }}
+{{- with .values.pool }}
+{{- $_ := set $file "pool" (toString .) }}
+{{- end }}
 {{- toYaml (merge (deepCopy (.values.config | default dict)) $file) }}
 {{- end }}
