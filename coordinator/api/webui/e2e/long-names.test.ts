@@ -156,6 +156,22 @@ describe.each([1360, 1100])('at %i px', (width) => {
   })
 })
 
+describe('at 900 px', () => {
+  beforeAll(() => page.setViewportSize({ width: 900, height }))
+  afterAll(() => page.setViewportSize({ width: 1100, height }))
+
+  test.each([
+    ['Jobs', 'jobs'],
+    [model, `models/${model}`],
+  ])('the table fits the window: %s', async (heading, hash) => {
+    await show(hash, heading)
+    await page.locator('main td').first().waitFor()
+    expect(await findTallTexts(page)).toEqual([])
+    await expect.poll(() => findLayoutErrors(page)).toEqual([])
+    await expectAccessible(page)
+  })
+})
+
 test('shortened text is accessible', async () => {
   await show(classHash(students), 'Class')
   await expectAccessible(page)

@@ -58,6 +58,7 @@ function Workers({ nodes }: { nodes: Live<Node[]> }) {
                   cell: (n) => (
                     <>
                       <Name of={n.id} />
+                      {n.pool && <Detail>pool {n.pool}</Detail>}
                       <Detail>{n.reason || <Tasks of={n} />}</Detail>
                     </>
                   ),

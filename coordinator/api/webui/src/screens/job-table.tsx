@@ -64,7 +64,7 @@ export function JobTable({ jobs }: { jobs: Job[] }) {
                   <Star run={j} />
                   <JobName id={j.id} nickname={j.nickname} />
                 </div>
-                {j.owner && <small class="owner">by {j.owner}</small>}
+                {j.owner && <Detail>by&nbsp;{j.owner}</Detail>}
                 <Detail>{standing(j)}</Detail>
                 {j.marks?.note && (
                   <small class="noted">

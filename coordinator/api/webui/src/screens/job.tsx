@@ -90,7 +90,7 @@ function Head({ job: j }: { job: Job }) {
             {user ? ' for' : ' by'} the schedule <a href={link(['schedules', j.schedule])}>{j.schedule}</a>
           </>
         )}
-        ; ran for {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
+        {j.pool && ` to the pool ${j.pool}`}; ran for {duration(j.worked_ms)}, waited {duration(j.waited_ms)}
       </p>
       {j.reason && <p class={j.status === 'failed' ? 'fault' : 'note'}>{j.reason}</p>}
       <Warnings job={j} />
