@@ -23,6 +23,8 @@ func TestSearch_FindsTheGuideOfATaskFirst(t *testing.T) {
 		"undo a filter":              "stored-answers#undo-a-filter",
 		"erase a class":              "erasure#erase-a-class",
 		"worker behind a firewall":   "distributed-training#workers-that-cannot-reach-each-other",
+		"share a cluster":            "sharing",
+		"worker pool":                "sharing#worker-pools",
 		"delete a course":            "retention#retire-a-course-and-delete-its-data",
 	} {
 		matches := docs.Search(pages, query)
