@@ -70,7 +70,8 @@ func (r *release) installPrevious() {
 
 	old := *r.shell
 	old.env = append(slices.Clone(old.env), "COHORT_ADDR=http://"+r.address(), "PATH="+previous+":"+os.Getenv("PATH"))
-	(&release{shell: &old, namespace: r.namespace}).deployModel()
+	r.run("sed /^course:/d %s/pipeline.yaml > pipeline.yaml", testdata) // that release has no courses
+	(&release{shell: &old, namespace: r.namespace}).deployCopiedPipeline()
 }
 
 // checkUnchangedValuesFail checks that the new chart rejects an upgrade that does not choose an auth.mode.

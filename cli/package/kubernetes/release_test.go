@@ -74,8 +74,15 @@ func (r *release) logIn() {
 
 func (r *release) deployModel() {
 	r.t.Helper()
+	r.run("cp %s/pipeline.yaml .", testdata)
+	r.deployCopiedPipeline()
+}
+
+// deployCopiedPipeline is deployModel for the file pipeline.yaml in the working directory.
+func (r *release) deployCopiedPipeline() {
+	r.t.Helper()
 	start := time.Now()
-	r.run("cohort data simulate events.csv --students 200 --skills 5 --answers 20; cp %s/pipeline.yaml .", testdata)
+	r.run("cohort data simulate events.csv --students 200 --skills 5 --answers 20")
 	r.run("cohort job run pipeline.yaml")
 	waitUntil(r.t, "the model is live on two replicas", func() error {
 		if status := r.run("cohort deploy status tutor"); !strings.Contains(status, "live") || !strings.Contains(status, "2/2") {
