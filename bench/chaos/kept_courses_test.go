@@ -71,6 +71,7 @@ func TestStoredCourse_ContinuesAfterUpgrade(t *testing.T) {
 			s.do("model", "reproduce", fmt.Sprintf("%s@%d", served, want.Serving), "-q")
 			s.refused(5, "model", "verify", fmt.Sprintf("%s@%d", served, want.ErasedVersion))
 
+			s.do("deploy", "stop", served) // the replaced version would keep its weights while it stands by for a minute
 			s.eraseStudent(laterErasedStudent)
 			s.refused(5, "model", "verify", fmt.Sprintf("%s@%d", served, want.Serving))
 
