@@ -14,6 +14,8 @@ type InputError struct {
 	Text   string
 	// Expired is true if a source no longer has data that a plan covers, for example because of its retention.
 	Expired bool
+	// LacksSecret is true if this process cannot get a secret or credentials, which another worker may have.
+	LacksSecret bool
 }
 
 func (e *InputError) Error() string {

@@ -74,7 +74,8 @@ func uploadScores(ctx context.Context, parts scores.Parts, set wire.ExportSettin
 		return t, err
 	}
 	if refused, ok := errors.AsType[*objectstore.Error](err); ok && refused.Kind != objectstore.Busy {
-		return t, inputf("score.to: cannot write %s: %v", set.Location(job), refused)
+		text := fmt.Sprintf("score.to: cannot write %s: %v", set.Location(job), refused)
+		return t, &dataplane.InputError{File: "job file", Text: text, LacksSecret: refused.Kind == objectstore.NoLogin}
 	}
 	if err != nil {
 		return t, fmt.Errorf("score.to: write %s: %w", set.Location(job), err)

@@ -35,6 +35,9 @@ func (t *tx) recordFailure(task *wire.Task, failure wire.TaskFailure) *wire.Task
 
 // failureOf describes the failure of a running task.
 func failureOf(task *wire.Task, c wire.TaskResult) wire.TaskFailure {
+	if c.LacksSecret {
+		return wire.TaskFailure{Node: task.Node, GPU: wire.NoGPU} // the retry must avoid the worker's other GPUs too
+	}
 	return wire.TaskFailure{Node: task.Node, GPU: task.Granted.GPUs.First(), Suspect: c.Suspect}
 }
 

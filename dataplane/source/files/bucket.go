@@ -58,5 +58,5 @@ func (b *bucketStore) explain(name string, err error) error {
 		}
 	default: // the server's message is sufficient
 	}
-	return &dataplane.InputError{File: b.String(), Text: text}
+	return &dataplane.InputError{File: b.String(), Text: text, LacksSecret: e.Kind == objectstore.NoLogin}
 }

@@ -23,9 +23,7 @@ import (
 
 // loadTLS returns the TLS settings of a job file.
 func loadTLS(s settings.TLS) (*tls.Config, error) {
-	fault := func(key string, err any) error {
-		return &dataplane.InputError{File: "source.kafka.tls." + key, Text: fmt.Sprint(err)}
-	}
+	fault := func(key string, err error) error { return secret.InputError("source.kafka.tls."+key, err) }
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.ServerName}
 	if s.CA != "" {
 		pem, err := os.ReadFile(s.CA)
@@ -34,7 +32,7 @@ func loadTLS(s settings.TLS) (*tls.Config, error) {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fault("ca", s.CA+" contains no PEM certificate")
+			return nil, fault("ca", errors.New(s.CA+" contains no PEM certificate"))
 		}
 	}
 	if s.Cert != "" {

@@ -21,6 +21,8 @@ const Forms = "env:NAME, file:PATH or vault:PATH#FIELD"
 // maxBytes is the maximum size of a secret file. A larger file is almost certainly the wrong file.
 const maxBytes = 1 << 20
 
+var errLiteral = errors.New("a secret must be a reference (" + Forms + "), not a literal value")
+
 var envName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // IsReference reports whether text is a secret reference.
@@ -81,7 +83,7 @@ func resolve(ref, whose string, getenv func(string) string, trim func(string) st
 		}
 		return "", fmt.Errorf("%s: %w", ref, err)
 	}
-	return "", errors.New("a secret must be a reference (" + Forms + "), not a literal value")
+	return "", errLiteral
 }
 
 // readFile reads a secret from a file. Its errors omit the path.
