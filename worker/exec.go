@@ -20,6 +20,10 @@ func clearExec(dataDir string) (string, error) {
 		return dir, nil //nolint:nilerr // there is nothing to clear
 	}
 	supervise.Sweep(dir)
+	leftovers, _ := os.ReadDir(dir) // RemoveDir reports an unreadable directory
+	for _, entry := range leftovers {
+		supervise.UnlinkShortPath(filepath.Join(dir, entry.Name()))
+	}
 	if err := supervise.RemoveDir(dir); err != nil {
 		return "", fmt.Errorf("worker: cannot clear the directory for exec stages: %w", err)
 	}

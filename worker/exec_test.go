@@ -93,6 +93,7 @@ func TestExec_RunsCommandWhenAllowed(t *testing.T) {
 	if err := os.Chmod(left, 0o500); err != nil {
 		t.Fatal(err)
 	}
+	link := supervise.LinkShortPath(left)
 	orphan := exec.CommandContext(t.Context(), "sleep", "100") // exits after 100 s, so the test cannot hang forever
 	orphan.Env = []string{supervise.Mark + "=" + left}
 	if err := orphan.Start(); err != nil {
@@ -108,6 +109,9 @@ func TestExec_RunsCommandWhenAllowed(t *testing.T) {
 	}
 	if _, err := os.Stat(left); !os.IsNotExist(err) {
 		t.Errorf("the folder of an earlier worker: %v", err)
+	}
+	if _, err := os.Lstat(link); !os.IsNotExist(err) {
+		t.Errorf("looking for the link of an earlier worker gave %v, want it removed", err)
 	}
 	c.execTask(t, time.Minute, wire.ExecSettings{Command: []string{"sh", "-c", "echo hello; echo x > out"}, Outputs: []string{"out"}})
 	c.await(t, "a result", func() bool { return len(c.results) == 1 && c.hasLogLine("hello") })

@@ -2,6 +2,7 @@ package upload
 
 import (
 	"fmt"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 )
@@ -18,9 +19,11 @@ func execFiles(spec *jobfile.Spec) []ClientFile {
 			}
 			// The original file name is discarded, because the command finds the file under the input's name in the
 			// task's directory.
-			files = append(files, ClientFile{
-				Key: fmt.Sprintf("stages[%d].exec.inputs[%d].from", k, j), Path: &inputs[j].From, name: new(string),
-			})
+			file := ClientFile{Key: fmt.Sprintf("stages[%d].exec.inputs[%d].from", k, j), Path: &inputs[j].From, name: new(string)}
+			if !strings.HasSuffix(inputs[j].Name, ".zip") {
+				file.unpack = &inputs[j].Directory
+			}
+			files = append(files, file)
 		}
 	}
 	return files

@@ -69,6 +69,39 @@ func (d *decoder) checkExecInputs(stages []GraphNode, names StageNames) {
 	}
 }
 
+// checkExecResources checks the cores and the GPU that a command reserves.
+func (d *decoder) checkExecResources(path string, e *ExecSpec) {
+	d.between(path+".cores", float64(e.Cores), 0, 4096)
+	d.between(path+".gpu", e.GPU, 0, 1)
+	for k, variable := range e.Env {
+		name, _, _ := strings.Cut(variable, "=")
+		choosesGPU := name == "CUDA_VISIBLE_DEVICES" || name == "CUDA_DEVICE_ORDER"
+		if e.GPU > 0 && choosesGPU {
+			d.errorAt(fmt.Sprintf("%s.env[%d]", path, k), "sets %s, which could select another GPU than exec.gpu reserves: remove it", name)
+		}
+	}
+}
+
+// CheckCommands checks the programs of commands, and the inputs that they take from built-in stages. ParseSpec does not,
+// because it must accept the stored job files of earlier releases.
+func (s *Spec) CheckCommands() error {
+	for k, stage := range s.Stages {
+		if command := stage.Exec.Command; len(command) > 0 && IsRelativeProgram(command[0]) {
+			return fmt.Errorf("stages[%d].exec.command: %q is a relative path, which no worker runs: use a program's name or its "+
+				"absolute path on the worker, or list your script in exec.inputs and pass it to an interpreter", k, command[0])
+		}
+	}
+	return s.checkBuiltinOutputs()
+}
+
+// IsRelativeProgram reports whether a program is given as a relative path, rather than as a name or an absolute path.
+func IsRelativeProgram(program string) bool {
+	return strings.Contains(program, "/") && !strings.HasPrefix(program, "/")
+}
+
+// IsFileURL reports whether a value in exec.env is a file:// URL, rather than a secret reference of the form file:PATH.
+func IsFileURL(value string) bool { return strings.HasPrefix(value, "file://") }
+
 // LimitMS returns the stage's timeout in milliseconds; 0 means none.
 func (g *GraphNode) LimitMS() (int64, error) {
 	if g.Timeout == "" {

@@ -145,4 +145,5 @@ func (d *decoder) checkExec(path string, e *ExecSpec) {
 		}
 	}
 	d.between(path+".memory_mb", float64(e.MemoryMB), 0, 1<<24)
+	d.checkExecResources(path, e)
 }

@@ -6,4 +6,7 @@ import "cohort/dataplane/featurelevel"
 // file, not in "settings".
 const Exec Kind = "exec"
 
-var _ = defineKind(Exec, Definition{Levels: []int{featurelevel.Initial}, FailsExternally: true, Reusable: true, NeedsPermission: true, Listed: []string{"graph", "pipeline"}})
+var _ = defineKind(Exec, Definition{
+	Levels:          []int{featurelevel.Initial, featurelevel.ExecResources},
+	FailsExternally: true, Reusable: true, NeedsPermission: true, Listed: []string{"graph", "pipeline"},
+})

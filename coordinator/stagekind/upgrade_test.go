@@ -11,6 +11,7 @@ import (
 func TestVersionAt_RisesWhereOldWorkersLackRules(t *testing.T) {
 	t.Parallel()
 	for kind, level := range map[stagekind.Kind]int{
+		stagekind.Exec:     featurelevel.ExecResources,
 		stagekind.Extract:  featurelevel.FullExports,
 		stagekind.Validate: featurelevel.UnusableRows,
 		stagekind.Promote:  featurelevel.OrderedReleases,

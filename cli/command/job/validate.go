@@ -28,7 +28,7 @@ func (p *program) jobValidate(c *cli.Context) error {
 	if err := spec.DeclaredSize().Check(); err != nil {
 		return err
 	}
-	if err := spec.CheckBuiltinOutputs(); err != nil {
+	if err := spec.CheckCommands(); err != nil {
 		return err
 	}
 	if err := checkFiles(c.Context, &spec, dir); err != nil {

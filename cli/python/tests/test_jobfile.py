@@ -48,6 +48,13 @@ class JobFileTest(unittest.TestCase):
         self.assertEqual([i["from"][-5:] for i in data["stages"][0]["exec"]["inputs"]], ["a/out", "00003"])
         self.assertEqual(data["train"], {"epochs": "3"})
 
+    def test_a_directory_is_unpacked_unless_its_name_is_an_archive(self) -> None:
+        (self.folder / "net.py").write_text("x\n")
+        sources = {"lib": self.folder, "lib.zip": self.folder, "net.py": self.folder / "net.py"}
+        inputs = [{"name": name, "from": str(path)} for name, path in sources.items()]
+        got = yaml.safe_load(resolve_files({"stages": [{"exec": {"inputs": inputs}}]}, {}, self.upload))
+        self.assertEqual([i.get("directory") for i in got["stages"][0]["exec"]["inputs"]], [True, None, None])
+
     def test_a_file_that_is_missing_is_named_with_its_key(self) -> None:
         with self.assertRaisesRegex(FileNotFoundError, "split.file.*folds.csv"):
             resolve_files({"split": {"file": "folds.csv"}}, {}, self.upload)

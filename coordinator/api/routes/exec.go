@@ -9,9 +9,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// checkInputs rejects a job whose exec stages read unknown outputs, or files that have not been uploaded.
+// checkInputs rejects a job whose exec stages cannot run, or read files that have not been uploaded.
 func (a *api) checkInputs(ctx context.Context, spec jobfile.Spec) error {
-	if err := spec.CheckBuiltinOutputs(); err != nil {
+	if err := spec.CheckCommands(); err != nil {
 		return &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
 	}
 	names := spec.StageNames()

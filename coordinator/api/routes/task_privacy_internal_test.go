@@ -37,7 +37,9 @@ func TestTaskRoutes_KeepConsoleOutputOutOfErrors(t *testing.T) {
 	}
 	stage := wire.Stage{Name: "s", Kind: stagekind.Exec, Tasks: 1, Settings: json.RawMessage(`{"command":["sh"]}`)}
 	commit(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-	commit(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Exec: true, Resources: wire.Resources{Cores: 1}}})
+	commit(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+		ID: "w", Session: "s", Exec: true, Stages: stagekind.Versions(), Resources: wire.Resources{Cores: 1},
+	}})
 	commit(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "j"}, Stages: []wire.Stage{stage}})
 	commit(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: "j/s/0", Node: "w", Session: "s"}}})
 

@@ -84,7 +84,7 @@ deploy:                                # serve the model at POST /invocations on
   calibration: 0.15
   for: 30s
 # stages:                              # additional stages; a worker runs only the commands that its configuration allows
-#   - {name: notify, kind: exec, after: [deploy], timeout: 1m, exec: {command: [./notify.sh]}}
+#   - {name: notify, kind: exec, after: [deploy], timeout: 1m, exec: {command: [/opt/etl/notify.sh]}}
 `
 
 // Features is the template for a pipeline that computes the feature tables, and trains no model.
@@ -112,7 +112,7 @@ features:
   gap: 30m                             # a longer pause ends a session
 split: {test: 0.2, valid: 0.2, seed: 1}   # the table of items covers only the training students
 # stages:                              # additional stages; a worker runs only the commands that its configuration allows
-#   - {name: notify, kind: exec, after: [features], timeout: 1m, exec: {command: [./notify.sh]}}
+#   - {name: notify, kind: exec, after: [features], timeout: 1m, exec: {command: [/opt/etl/notify.sh]}}
 `
 
 // Course is the template for a course that has no log yet.

@@ -28,7 +28,9 @@ func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	c := &cluster{t: t, state: state.New(), blobs: lake.NewMemory()}
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
-	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Exec: true, Resources: wire.Resources{Cores: 9}}})
+	c.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
+		ID: "w", Session: "s", Exec: true, Stages: stagekind.Versions(), Resources: wire.Resources{Cores: 9},
+	}})
 	return c
 }
 

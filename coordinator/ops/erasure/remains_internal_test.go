@@ -25,7 +25,7 @@ func (w workerCaches) CacheErased(id string) (through uint64) { return w[id] }
 
 func (l *leader) addWorkers(ids ...string) {
 	for _, id := range ids {
-		node := wire.Node{ID: id, Session: "s", Exec: true, Resources: wire.Resources{Cores: 1}}
+		node := wire.Node{ID: id, Session: "s", Exec: true, Stages: stagekind.Versions(), Resources: wire.Resources{Cores: 1}}
 		l.apply(wire.CmdRegisterNode, wire.RegisterNode{Node: node})
 	}
 }

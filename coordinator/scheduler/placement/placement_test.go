@@ -258,7 +258,7 @@ func TestDecide_PlacesExecTasksOnlyOnWorkersThatAllowExec(t *testing.T) {
 		t.Errorf("outcome %+v", refused)
 	}
 	c.Apply(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{
-		ID: "m", Session: "s", Exec: true, Resources: wire.Resources{Cores: 2, MemoryMB: 8},
+		ID: "m", Session: "s", Exec: true, Stages: stagekind.Versions(), Resources: wire.Resources{Cores: 2, MemoryMB: 8},
 	}})
 	c.Decide()
 	if d := cmp.Diff(map[string]string{"j/other/0": "a", "j/run/0": "m"}, where()); d != "" { // the node has memory for only one task
