@@ -145,7 +145,8 @@ func TestParse_ReportsUsageErrors(t *testing.T) {
 		{"jbo run", `unknown command "cohort jbo"; did you mean "cohort job"?`},
 		{"job rnu f", `unknown command "cohort job rnu"; did you mean "cohort job run"?`},
 		{"job submit f", `unknown command "cohort job submit"; did you mean "cohort job run"?`},
-		{"job", "cohort job needs a command: init, validate, plan, run, list, history, status, logs, wait, stop, delete, retry, report, metrics, predictions, compare, note, star, nickname"},
+		{"job", "cohort job needs a command: init, validate, plan, run, list, history, status, logs, wait, " +
+			"stop, delete, retry, report, metrics, predictions, download, compare, note, star, nickname"},
 		{"--quiet", "cohort needs a command: demo, dev, coordinator, worker, job, tune, schedule, node, data, feature, model, mlflow, deploy, alert, audit, student, operator, token, login, bench, apply, docs, doctor, completion, version"},
 		{"zzz", `unknown command "cohort zzz"; known: demo, dev, coordinator, worker, job, tune, schedule, node, data, feature, model, mlflow, deploy, alert, audit, student, operator, token, login, bench, apply, docs, doctor, completion, version`},
 		{"job run", `cohort job run needs FILE; see "cohort job run --help"`},

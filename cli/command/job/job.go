@@ -18,8 +18,8 @@ func (p *program) jobCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			p.jobInitCommand(), p.jobValidateCommand(), p.jobPlanCommand(), p.jobRunCommand(),
 			p.jobListCommand(), p.jobHistoryCommand(), p.jobStatusCommand(), p.jobLogsCommand(), p.jobWaitCommand(), p.jobStopCommand(), p.jobDeleteCommand(),
-			p.jobRetryCommand(), p.jobReportCommand(), p.jobMetricsCommand(), p.jobPredictionsCommand(), p.jobCompareCommand(),
-			p.jobNoteCommand(), p.jobStarCommand(), p.jobNicknameCommand(),
+			p.jobRetryCommand(), p.jobReportCommand(), p.jobMetricsCommand(), p.jobPredictionsCommand(), p.jobDownloadCommand(),
+			p.jobCompareCommand(), p.jobNoteCommand(), p.jobStarCommand(), p.jobNicknameCommand(),
 		},
 	}
 }
