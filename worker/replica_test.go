@@ -307,3 +307,18 @@ func TestReplica_ShrinksItsCacheWhileATaskNeedsTheMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestDrain_DoesNotWaitForWorkerWithPool(t *testing.T) {
+	c, n := startServing(t, unchanged)
+	defer closeNode(t, c, n)
+	c.await(t, "readiness", func() bool { return len(c.readies) == 1 })
+	c.update(func() {
+		c.peers = []wire.NodeView{{Node: wire.Node{ID: "other", Status: wire.NodeReady, Pool: "red"}, Alive: true}}
+	})
+	drained := make(chan error, 1)
+	go func() { drained <- n.Drain(t.Context()) }()
+	c.await(t, "the replica to stop", func() bool { return len(c.readies) > 1 })
+	if err := <-drained; err != nil {
+		t.Error(err)
+	}
+}

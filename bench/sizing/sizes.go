@@ -28,6 +28,11 @@ func (s Size) String() string {
 	return fmt.Sprintf("%d %s", s.Workers, unit)
 }
 
+// WorkersOf returns the workers that may run a job. The workers of a cluster in one process run the jobs of every pool.
+func WorkersOf(spec jobfile.Spec, nodes []wire.NodeView) []wire.NodeView {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n wire.NodeView) bool { return n.Pool != spec.Pool && n.Group == "" })
+}
+
 // ChooseSizes returns the sizes to measure, in ascending order and with CPUs first. Without counts, the sizes double up to the size of the
 // cluster. The job runs on the kind of device that it would normally get, or on both kinds if compare is set.
 func ChooseSizes(spec jobfile.Spec, nodes []wire.NodeView, counts []int, compare bool) ([]Size, error) {
@@ -35,6 +40,8 @@ func ChooseSizes(spec jobfile.Spec, nodes []wire.NodeView, counts []int, compare
 	share, orCPU := spec.GPUNeed()
 	usesGPUs := share > 0 && (gpus > 0 || !orCPU)
 	switch {
+	case workers == 0 && spec.Pool != "":
+		return nil, fmt.Errorf(`no worker of pool %s is ready: see "cohort node list"`, spec.Pool)
 	case workers == 0:
 		return nil, errors.New(`no worker is ready: see "cohort node list"`)
 	case compare && !spec.Model.UsesGPU():

@@ -62,3 +62,18 @@ func TestChooseSizes_FollowsClusterAndFlags(t *testing.T) {
 		})
 	}
 }
+
+func TestWorkersOf_SelectsPoolOfJob(t *testing.T) {
+	nodes := []wire.NodeView{
+		{Node: wire.Node{ID: "plain"}}, {Node: wire.Node{ID: "pooled", Pool: "red"}}, {Node: wire.Node{ID: "local", Group: "g"}},
+	}
+	for keys, want := range map[string]string{"": "plain local", "pool: red": "pooled local"} {
+		var ids []string
+		for _, n := range WorkersOf(parseSpec(t, keys), nodes) {
+			ids = append(ids, n.ID)
+		}
+		if got := strings.Join(ids, " "); got != want {
+			t.Errorf("%q: workers = %s, want %s", keys, got, want)
+		}
+	}
+}

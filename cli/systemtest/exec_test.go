@@ -113,8 +113,9 @@ func TestExec_WaitsForWorkerThatAllowsCommands(t *testing.T) {
 	if err := json.Unmarshal([]byte(o.out), &j); err != nil {
 		t.Fatalf("%+v: %v", o, err)
 	}
-	if want := "stage s waits for a worker that allows exec stages, with free cores and 3 MB of free memory"; j.Reason != want {
-		t.Errorf("reason %q, want %q", j.Reason, want)
+	const want = "stage s waits for a worker that allows exec stages, with free cores and 3 MB of free memory; no worker allows them"
+	if !strings.HasPrefix(j.Reason, want) {
+		t.Errorf("reason %q, want the prefix %q", j.Reason, want)
 	}
 }
 

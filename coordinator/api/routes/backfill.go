@@ -43,7 +43,7 @@ func (a *api) newBackfill(r *http.Request, q wire.BackfillRequest) (b wire.Backf
 	}
 	b = wire.Backfill{
 		Schedule: s.Name, Kind: s.Kind, Priority: periodic.BackfillPriority(s.Priority), Spec: s.Spec, SpecHash: s.SpecHash,
-		Cron: s.When.Cron, Zone: s.When.Zone, Parallel: q.Parallel, StopOnFailure: q.StopOnFailure,
+		Cron: s.When.Cron, Zone: s.When.Zone, Parallel: q.Parallel, StopOnFailure: q.StopOnFailure, Pool: s.Pool,
 	}
 	if q.Priority != nil {
 		b.Priority = *q.Priority

@@ -33,6 +33,7 @@ func HeldBackJobView(v *View, w *Watch, j *wire.Job, limit int, held HeldBack) w
 	v.shortenJobGates(&view)
 	v.addReleaseAdvice(&view)
 	v.addOutcome(&view)
+	v.addReservedResources(&view)
 	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
 	if ready != nil {
 		view.Reason = cmp.Or(v.explainJobWait(w, j, ready, held), view.Reason)
@@ -44,7 +45,11 @@ func HeldBackJobView(v *View, w *Watch, j *wire.Job, limit int, held HeldBack) w
 
 	stages := v.Stages(w, j.ID)
 	for k, s := range stages {
-		stages[k] = held.extendReason(v.withWaitReason(w, s))
+		explained := v.withWaitReason(w, s)
+		if s.Of == "" { // a search may have thousands of waiting trials
+			explained = v.withOccupant(w, explained)
+		}
+		stages[k] = held.extendReason(explained)
 	}
 	if reason := v.explainFirstTooLarge(w, stages); reason != "" && !strings.HasPrefix(view.Reason, reason) {
 		view.Reason = reason
@@ -68,6 +73,23 @@ func HeldBackJobView(v *View, w *Watch, j *wire.Job, limit int, held HeldBack) w
 	return view
 }
 
+// addReservedResources sets the cores and GPUs of a job's running tasks.
+func (v *View) addReservedResources(view *wire.JobView) {
+	if view.Status.Final() {
+		return
+	}
+	gpuPercent := 0
+	for s := range v.Running(view.ID) {
+		for task := range v.RunningTasks(s.Job, s.Name) {
+			view.Cores += task.Granted.Cores
+			for _, percent := range task.Granted.GPUs {
+				gpuPercent += percent
+			}
+		}
+	}
+	view.GPUs = float64(gpuPercent) / 100
+}
+
 // explainJobWait returns a better reason than the stored reason why no stage of a job works, or "". ready is its first ready stage.
 func (v *View) explainJobWait(w *Watch, j *wire.Job, ready *wire.Stage, held HeldBack) string {
 	for s := range v.Running(j.ID) {
@@ -75,7 +97,7 @@ func (v *View) explainJobWait(w *Watch, j *wire.Job, ready *wire.Stage, held Hel
 			return ""
 		}
 	}
-	explained := held.extendReason(v.withWaitReason(w, ready))
+	explained := held.extendReason(v.withOccupant(w, v.withWaitReason(w, ready)))
 	if explained == ready && j.Reason != "" { // not a copy, so it has no better reason
 		return ""
 	}

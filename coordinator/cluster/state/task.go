@@ -87,7 +87,10 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 	if s.Waits > 0 || stageIsGang != gang {
 		return refuseWith(wire.CodeConflict, "stage %s/%s cannot start: it still waits for %d stages, or the placement does not match its run mode %s", s.Job, s.Name, s.Waits, s.Run)
 	}
-	if stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
+	if n.Pool != t.view().poolOf(s) {
+		return refuseWith(wire.CodeConflict, "node %s is not in the pool of job %s", n.ID, s.Job)
+	}
+	if !permits(n, s) {
 		return refuseWith(wire.CodeConflict, "node %s allows no exec stages, so it cannot run stage %s/%s", n.ID, s.Job, s.Name)
 	}
 	running := listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID)

@@ -24,6 +24,7 @@ func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
 		return Settings{}
 	}
 	spec.Name = "" // a run has a separate field for the name
+	spec.Pool = "" // it says only where the run took place
 	submitted := spec
 	var tuned struct {
 		Best map[string]json.RawMessage `json:"best"`

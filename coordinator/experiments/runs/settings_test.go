@@ -49,3 +49,11 @@ func TestSettingsOf_EquatesWrittenAndOmittedDefaults(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsOf_OmitsPool(t *testing.T) {
+	pooled := settingsOfFile("pool: red", nil)
+	plain := settingsOfFile("", nil)
+	if diff := cmp.Diff(plain.Effective, pooled.Effective); diff != "" {
+		t.Errorf("settings (-without a pool +with a pool):\n%s", diff)
+	}
+}

@@ -85,6 +85,7 @@ func backfillJob(b *wire.Backfill, at int64) wire.Job {
 		Name:     b.Schedule,
 		Kind:     b.Kind,
 		Priority: b.Priority,
+		Pool:     b.Pool,
 		Spec:     b.Spec,
 		SpecHash: b.SpecHash,
 		At:       at,
@@ -92,8 +93,8 @@ func backfillJob(b *wire.Backfill, at int64) wire.Job {
 	}
 }
 
-// FindBlockingJob returns a job that has a higher priority than the backfill and waits for room, or nil if there is none. While
-// such a job exists, the backfill starts no runs, because they would compete with that job.
+// FindBlockingJob returns a job in the backfill's pool that has a higher priority and waits for room, or nil if there is none.
+// While such a job exists, the backfill starts no runs, because they would compete with that job.
 func FindBlockingJob(v *state.View, b *wire.Backfill) *wire.Job {
-	return placement.FindWaitingJob(v, b.Priority)
+	return placement.FindWaitingJob(v, b.Pool, b.Priority)
 }

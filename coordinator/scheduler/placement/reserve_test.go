@@ -243,11 +243,11 @@ func TestFindWaitingJob_IgnoresGrowthAndJobsThatNeverFit(t *testing.T) {
 	c.Submit("grows", 5, elastic(1, 9))
 	c.Submit("too-large", 5, elastic(3, 3))
 	c.Decide()
-	if j := placement.FindWaitingJob(c.Store.Read(), 0); j != nil {
+	if j := placement.FindWaitingJob(c.Store.Read(), "", 0); j != nil {
 		t.Errorf("waiting job = %s, want none", j.ID)
 	}
 	c.Submit("waits", 5, elastic(2, 2))
-	if j := placement.FindWaitingJob(c.Store.Read(), 0); j == nil || j.ID != "waits" {
+	if j := placement.FindWaitingJob(c.Store.Read(), "", 0); j == nil || j.ID != "waits" {
 		t.Errorf("waiting job = %+v, want the job waits", j)
 	}
 }

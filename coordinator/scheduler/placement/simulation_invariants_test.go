@@ -12,10 +12,11 @@ import (
 
 // The invariants count how many tasks fit with their own arithmetic, and use no function of the scheduler for that.
 
-// countRoom returns how many further tasks of a stage fit on the ready workers, beside the tasks that stays selects.
+// countRoom returns how many further tasks of a stage fit on the ready workers of its pool, beside the tasks that stays selects.
 func countRoom(v *state.View, stage *wire.Stage, stays func(*wire.Task) bool) (room int) {
+	pool := poolOf(v, stage.Job)
 	for _, n := range v.Nodes(nil) {
-		if n.Status != wire.NodeReady {
+		if n.Status != wire.NodeReady || n.Pool != pool {
 			continue
 		}
 		free := n.Resources
@@ -84,11 +85,11 @@ func (s *simulation) findUnfinishedThatFits() *wire.Stage {
 	return nil
 }
 
-// findFirstWaiting returns the first stage in the queue that lacks tasks and can ever work, or nil.
-func findFirstWaiting(v *state.View) (first *wire.Stage) {
+// findFirstWaiting returns the first stage in a pool's queue that lacks tasks and can ever work, or nil.
+func findFirstWaiting(v *state.View, pool string) (first *wire.Stage) {
 	for _, j := range v.OpenJobs() {
 		stage, _ := v.Stage(nil, j.ID, "s")
-		isWaiting := countLacking(v, stage) > 0 && canEverWork(v, stage)
+		isWaiting := j.Pool == pool && countLacking(v, stage) > 0 && canEverWork(v, stage)
 		if isWaiting && (first == nil || j.Priority > priorityOf(v, first.Job)) {
 			first = stage
 		}
@@ -105,15 +106,15 @@ func (s *simulation) competesWithGrowth(waiting *wire.Stage) bool {
 		stage := s.stageOf(j.ID)
 		hasPending := len(slices.Collect(v.Pending(j.ID, stage.Name))) > 0
 		isGrowing := hasPending && countLacking(v, stage) == 0 && j.Priority >= priorityOf(v, waiting.Job)
-		return isGrowing && (hasRecalled || (stage.GPU > 0 && waiting.GPU > 0))
+		return isGrowing && j.Pool == poolOf(v, waiting.Job) && (hasRecalled || (stage.GPU > 0 && waiting.GPU > 0))
 	})
 }
 
 // checkPriorities checks the second invariant for the tasks that have started since the view before. If a waiting stage fits once
 // the tasks of lower priority have ended, a new task of lower priority neither takes a free place from it nor adds to its wait.
-func (s *simulation) checkPriorities(before *state.View) {
+func (s *simulation) checkPriorities(before *state.View, pool string) {
 	v := s.Store.Read()
-	waiting := findFirstWaiting(v)
+	waiting := findFirstWaiting(v, pool)
 	if waiting == nil || s.competesWithGrowth(waiting) {
 		return
 	}
@@ -170,6 +171,8 @@ func (s *simulation) findUntruth(v *state.View, j *wire.Job, stage *wire.Stage) 
 	fitsNow := countRoom(v, stage, func(*wire.Task) bool { return true }) >= lacking
 	fitsAlone := countRoom(v, stage, func(*wire.Task) bool { return false }) >= minimum
 	saysTooLarge := strings.Contains(shown.Reason, "can hold only") || strings.Contains(shown.Reason, "needs about")
+	saysLack := saysTooLarge || strings.Contains(shown.Reason, "no worker")
+	saysOccupant := strings.Contains(view.Reason, " runs on worker ")
 	saysMinimum := strings.Contains(shown.Reason, fmt.Sprintf("%d of its minimum of %d", len(running), minimum))
 	saysReserved := strings.Contains(shown.Reason, "reserved for")
 
@@ -180,8 +183,10 @@ func (s *simulation) findUntruth(v *state.View, j *wire.Job, stage *wire.Stage) 
 		return "no alert would report it"
 	case stage.Run == jobfile.Elastic && slices.ContainsFunc(shown.Workers, isUnused):
 		return fmt.Sprintf("it lists the workers %v", shown.Workers)
-	case saysTooLarge && fitsAlone:
-		return fmt.Sprintf("it fits, although its reason is %q", shown.Reason)
+	case saysLack == fitsAlone:
+		return fmt.Sprintf("it fits on idle workers: %t, and its reason is %q", fitsAlone, shown.Reason)
+	case fitsAlone && !fitsNow && !saysOccupant:
+		return fmt.Sprintf("its reason %q names no job that is in its way", view.Reason)
 	case minimum > 1 && !saysMinimum:
 		return fmt.Sprintf("its reason %q does not say that it has %d of %d tasks", shown.Reason, len(running), minimum)
 	case !isPaused && fitsNow != saysReserved:
