@@ -118,6 +118,12 @@ class TransportTest(unittest.TestCase):
         client.submit({"name": "x", "kind": "graph"}, {"fresh": True, "source": {"accept_gap": True}})
         self.assertEqual(json.loads(server.seen[-1][3])["overrides"], "fresh,source.accept_gap")
 
+    def test_a_submission_passes_on_the_clusters_warning(self) -> None:
+        server = Coordinator(self, (200, {"id": "x", "warning": "the pool is empty"}))
+        client = cohort.Client(server.addr)
+        with self.assertWarnsRegex(UserWarning, "the pool is empty"):
+            self.assertEqual(client.submit({"name": "x", "kind": "graph"}), "x")
+
     def test_a_shed_request_is_retried_with_jitter(self) -> None:
         shed = (429, {"code": "too_many", "error": "overloaded"})
         busy = Coordinator(self, shed, shed, (200, {"id": "x"}))
