@@ -1,9 +1,6 @@
 package wire
 
-import (
-	"encoding/json"
-	"fmt"
-)
+import "fmt"
 
 // DescribeRolloutWait returns the message of CodePostponed while a version is being rolled out.
 func DescribeRolloutWait(model string, incoming int) string {
@@ -11,9 +8,9 @@ func DescribeRolloutWait(model string, incoming int) string {
 }
 
 // PostponeReason returns why a job has left its version to a later run, or "" if it has not.
-func (j *JobView) PostponeReason() (reason string) {
-	if string(j.Result["postponed"]) == "true" {
-		_ = json.Unmarshal(j.Result["why"], &reason) // a custom stage's result may have other keys
+func (j *JobView) PostponeReason() string {
+	if result := j.Result.Only("postponed", "why").Summary(); result.Postponed {
+		return result.Why
 	}
-	return reason
+	return ""
 }

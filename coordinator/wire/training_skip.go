@@ -1,7 +1,5 @@
 package wire
 
-import "encoding/json"
-
 // TrainingSkip lets a pipeline's run keep the model of the last successful run, instead of training again. It belongs to
 // the validate stage, and is decided when that stage succeeds. It requires feature level 24.
 type TrainingSkip struct {
@@ -37,9 +35,9 @@ type TrainingRun struct {
 }
 
 // SkipReason returns why a pipeline's run skipped its training, or "" if it did not.
-func (j *JobView) SkipReason() (reason string) {
-	if j.Kind == "pipeline" {
-		_ = json.Unmarshal(j.Result["skipped"], &reason) // a run that trains has no such key
+func (j *JobView) SkipReason() string {
+	if j.Kind != "pipeline" {
+		return ""
 	}
-	return reason
+	return j.Result.Only("skipped").Summary().Skipped
 }
