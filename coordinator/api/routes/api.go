@@ -11,7 +11,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/datasets"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 )
@@ -22,7 +24,7 @@ type api struct {
 	routes     map[string]route.Route // by pattern
 	allowances allowances
 	inFlight   inFlightCounter
-	warnings   jobWarnings
+	jobViews   *jobview.Builder
 	counter    *datasets.Counter
 
 	hasServed atomic.Bool // whether /serving has succeeded since the start
@@ -53,6 +55,10 @@ func New(d Deps) API {
 
 func newAPI(d Deps) *api {
 	a := &api{Deps: d.withDefaults(), mux: http.NewServeMux(), routes: map[string]route.Route{}, counter: datasets.NewCounter(d.Blobs)}
+	a.jobViews = &jobview.Builder{
+		Progress: a.Progress, Now: a.Now, HeldBack: a.HeldBack, DescribeUnreachable: a.describeUnreachable,
+		LacksHistories: func(v *state.View, j *wire.Job) bool { return v.LacksHistoriesOf(j, a.KnownMasks) },
+	}
 	for _, rt := range slices.Concat(
 		d.Routes, a.accessRoutes(), a.alertRoutes(), a.blobRoutes(), a.coordinatorRoutes(), a.datasetRoutes(), a.exportRoutes(), a.debugRoutes(),
 		a.deploymentRoutes(), a.erasureRoutes(), a.featureRoutes(), a.jobRoutes(), a.loginRoutes(), a.modelRoutes(),

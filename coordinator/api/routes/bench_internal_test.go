@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -100,7 +101,7 @@ const loopback, elsewhere = "127.0.0.1:1", "192.0.2.1:1"
 // measure benchmarks requests from the given client address, and reports the response size.
 func (l *benchState) measure(name, from, path string) {
 	a := newAPI(Deps{
-		State: l.s, Consensus: leading{}, Progress: NewProgress(), Workers: FakeNode{}, Logger: slog.New(slog.DiscardHandler),
+		State: l.s, Consensus: leading{}, Progress: jobview.NewProgress(), Workers: FakeNode{}, Logger: slog.New(slog.DiscardHandler),
 	})
 	l.b.Run(name, func(b *testing.B) {
 		size, began := 0, host.CPUTime()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/api/routes"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -83,7 +84,7 @@ func TestSubmitBenchmark_KeepsPool(t *testing.T) {
 func TestSubmitJob_IgnoresPoolInLocalCluster(t *testing.T) {
 	b := newBench(t)
 	server := httptest.NewServer(routes.New(routes.Deps{
-		State: b.state, Consensus: b.solo, Progress: routes.NewProgress(), Logger: slog.New(slog.DiscardHandler), IgnoresPools: true,
+		State: b.state, Consensus: b.solo, Progress: jobview.NewProgress(), Logger: slog.New(slog.DiscardHandler), IgnoresPools: true,
 	}))
 	t.Cleanup(server.Close)
 	b.url = server.URL

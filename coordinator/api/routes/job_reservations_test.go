@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
@@ -31,7 +32,7 @@ func TestGetJob_NamesJobThatHasReservedFreeResources(t *testing.T) {
 
 	_, _, queue := placement.Decide(b.state.Read(), 0, placement.Queue{})
 	api := routes.New(routes.Deps{
-		State: b.state, Consensus: b.solo, Progress: routes.NewProgress(),
+		State: b.state, Consensus: b.solo, Progress: jobview.NewProgress(),
 		HeldBack: func(job string) state.HeldBack { return queue.HeldBack[job] },
 	})
 	response := httptest.NewRecorder()

@@ -14,6 +14,7 @@ import (
 
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/client"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/wire"
 )
 
@@ -75,7 +76,7 @@ func TestListJobs_AppliesQueryParameters(t *testing.T) {
 	}
 	for _, path := range []string{"/v1/compare?name=demo&job=other", "/v1/jobs?since=monday", "/v1/jobs?since=-1h", "/v1/jobs?stages=x"} {
 		w := httptest.NewRecorder()
-		routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: routes.NewProgress()}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: jobview.NewProgress()}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		if w.Code != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
@@ -86,7 +87,7 @@ func TestListJobs_AppliesQueryParameters(t *testing.T) {
 func TestCompression_AppliesToLargeResponsesForRemoteClients(t *testing.T) {
 	b := newTrainingBench(t)
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 1000)
-	api := routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: routes.NewProgress()})
+	api := routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: jobview.NewProgress()})
 	plain := ""
 	for _, c := range []struct {
 		from, accept, path string

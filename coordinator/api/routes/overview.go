@@ -21,9 +21,8 @@ func (a *api) getOverview(_ *http.Request, v *state.View, on *state.Watch) (wire
 	open := v.ActiveJobs(on)
 	o.OpenLeftOut = max(0, len(open)-maxOpen)
 	for _, j := range open[:len(open)-o.OpenLeftOut] {
-		view := a.jobView(v, on, j, overviewStages, nil)
+		view := a.jobViews.Listed(v, on, j, overviewStages, []string{}) // results may be long
 		view.Spec = ""
-		clear(view.Result) // results may be long
 		o.Open = append(o.Open, view)
 	}
 	return o, nil

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -28,7 +29,7 @@ func (a *api) listStudies(r *http.Request, v *state.View, on *state.Watch) ([]wi
 	}
 	views := []wire.StudyView{}
 	for _, s := range v.Studies(on, limit) {
-		views = append(views, state.StudyView(v, on, s, false))
+		views = append(views, jobview.Study(v, on, s, false))
 	}
 	return views, nil
 }
@@ -44,5 +45,5 @@ func (a *api) getStudy(r *http.Request, v *state.View, on *state.Watch) (wire.St
 		advice := pipelineLineAdvice(j, "tune: {trials: 6, space: {train.lr: {low: 0.002, high: 0.03, log: true}}}")
 		return wire.StudyView{}, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %s is not a hyperparameter search%s", j.ID, advice)}
 	}
-	return state.StudyView(v, on, s, true), nil
+	return jobview.Study(v, on, s, true), nil
 }

@@ -5,13 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
-
-// maxUnreachable is the maximum number of addresses that a job's warning lists.
-const maxUnreachable = 3
 
 // describeUnreachable returns the reason why the leader cannot connect to a worker's address, or nil if there is no
 // known problem. key is the address's configuration key.
@@ -33,33 +28,4 @@ func (a *api) unreachablePorts(n *wire.Node, tasks []*wire.Task) []string {
 		all = append(all, a.describeUnreachable(n.ID, "serve", k.Addr)...)
 	}
 	return slices.Compact(all) // the replicas of a worker share one port
-}
-
-// unreachableWarning lists the unreachable addresses that a job depends on: those of its replicas, and those of the
-// workers in its distributed training. It returns "" if there are none.
-func (a *api) unreachableWarning(v *state.View, j *wire.Job) string {
-	if j.Status.Final() {
-		return ""
-	}
-	var all []string
-	for _, n := range v.Nodes(nil) {
-		for _, k := range v.TasksOf(nil, n.ID) {
-			if k.Job != j.ID {
-				continue
-			}
-			all = append(all, a.describeUnreachable(n.ID, "serve", k.Addr)...)
-			if s, ok := v.Stage(nil, k.Job, k.Stage); ok && (s.Run == jobfile.Gang || s.Run == jobfile.Elastic) {
-				all = append(all, a.describeUnreachable(n.ID, "listen", n.Addr)...)
-			}
-		}
-	}
-	slices.Sort(all)
-	all = slices.Compact(all)
-	if len(all) == 0 {
-		return ""
-	}
-	if len(all) > maxUnreachable {
-		all = append(all[:maxUnreachable], fmt.Sprintf("%d more addresses are unreachable", len(all)-maxUnreachable))
-	}
-	return strings.Join(append(all, wire.UnreachableAdvice), "; ")
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/api/routes"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -20,7 +21,7 @@ func TestGetJob_WarnsOfUnreachableWorkerPorts(t *testing.T) {
 	const listen, serve = "w.test:7075", "w.test:7076"
 	b.must(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Addr: listen, Resources: wire.Resources{Cores: 9}}})
 	api := routes.New(routes.Deps{
-		State: b.state, Consensus: b.solo, Progress: routes.NewProgress(),
+		State: b.state, Consensus: b.solo, Progress: jobview.NewProgress(),
 		Workers: routes.FakeNode{ConnectErrors: map[string]error{listen: errors.New("timeout"), serve: errors.New("timeout")}},
 	})
 	for run, want := range map[jobfile.RunKind]string{jobfile.Batch: "", jobfile.Gang: listen, jobfile.Service: serve} {

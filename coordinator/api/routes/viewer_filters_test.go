@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/auth/access"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/wire"
 )
 
@@ -41,7 +42,7 @@ func filteredCluster(t *testing.T, value string) func(role, path string) string 
 		b.must(wire.CmdPutToken, wire.PutToken{Token: wire.Token{ID: role, Name: role, Role: wire.Access(role), Hash: access.HashSecret(role)}})
 	}
 	api := routes.New(routes.Deps{
-		State: b.state, Consensus: b.solo, Blobs: b.blobs, Progress: routes.NewProgress(), Logger: slog.New(slog.DiscardHandler), PlainAPI: true,
+		State: b.state, Consensus: b.solo, Blobs: b.blobs, Progress: jobview.NewProgress(), Logger: slog.New(slog.DiscardHandler), PlainAPI: true,
 	})
 	return func(role, path string) string {
 		t.Helper()

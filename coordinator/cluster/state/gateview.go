@@ -1,7 +1,6 @@
 package state
 
 import (
-	"encoding/json"
 	"strings"
 
 	"cohort/coordinator/wire"
@@ -22,11 +21,8 @@ func (v *View) ShortenGates(job, reason string) string {
 	return strings.Replace(reason, lead+details, lead+e.SummarizeFailedGates(), 1)
 }
 
-// shortenJobGates applies ShortenGates to the reason and the result of a job.
-func (v *View) shortenJobGates(j *wire.JobView) {
-	j.Reason = v.ShortenGates(j.ID, j.Reason)
-	var why string
-	if json.Unmarshal(j.Result["why"], &why) == nil && why != "" {
-		j.Result["why"] = must(json.Marshal(v.ShortenGates(j.ID, why)))
-	}
+// HasBaselineWeights reports whether a candidate is known to have its baseline's weights. An erasure replaces both hashes with
+// the same marker.
+func HasBaselineWeights(e *wire.Evaluation) bool {
+	return e.Candidate == e.BaselineWeights && e.Candidate != wire.ErasedFile
 }

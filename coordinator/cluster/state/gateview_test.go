@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -25,7 +25,7 @@ func TestShortenGates_AppliesToRecordsOfThePreviousLevel(t *testing.T) {
 
 	v := l.s.Read()
 	j, _ := v.Job(nil, "run")
-	view := state.JobView(v, nil, j, state.AllStages)
+	view := jobview.Of(v, nil, j, jobview.AllStages)
 	const want = "does not pass its gates: accuracy 0.6000 is below 0.7"
 	for name, got := range map[string]string{
 		"refusal": l.apply(wire.CmdPromote, to(1, wire.Production)).Error,

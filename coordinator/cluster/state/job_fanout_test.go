@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -213,7 +214,7 @@ func TestJobView_CountsPartsUnderParentStage(t *testing.T) {
 	l.add(partOf("fan", "fan.0.1", "fan.0"))
 	l.place(false, on("j/fan.1/0", "a"))
 	j := l.job("j")
-	view := state.JobView(l.s.Read(), nil, &j, 200)
+	view := jobview.Of(l.s.Read(), nil, &j, 200)
 	if len(view.Stages) != 3 || view.LeftOut != 0 || len(view.Result) != 0 {
 		t.Errorf("%d stages, %d left out, result %v", len(view.Stages), view.LeftOut, view.Result)
 	}
@@ -221,7 +222,7 @@ func TestJobView_CountsPartsUnderParentStage(t *testing.T) {
 	if d := cmp.Diff(map[wire.Status]int{wire.Pending: 2, wire.Running: 1}, s.Parts); d != "" || s.Status != wire.Running || *s.Best != 0.7 {
 		t.Errorf("%s %v: %s", s.Status, *s.Best, d)
 	}
-	if all := state.JobView(l.s.Read(), nil, &j, state.AllStages); len(all.Stages) != 7 || all.Stages[1].Parts != nil {
+	if all := jobview.Of(l.s.Read(), nil, &j, jobview.AllStages); len(all.Stages) != 7 || all.Stages[1].Parts != nil {
 		t.Errorf("%d stages of all", len(all.Stages))
 	}
 }

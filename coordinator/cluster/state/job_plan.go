@@ -65,7 +65,7 @@ func (p *planner) planTrainingSkip(validate *wire.Stage, stages []wire.Stage) {
 func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 	if earlier := p.adopted[s.Name]; earlier != nil {
 		p.outputs[s.Name] = earlier.Outputs
-		return wire.ActionReuse, "unchanged since " + originOf(earlier)
+		return wire.ActionReuse, "unchanged since " + OriginOf(earlier)
 	}
 	for _, dependency := range s.After {
 		if p.action[dependency] == wire.ActionRun {

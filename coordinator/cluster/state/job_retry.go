@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -142,4 +143,23 @@ func (t *tx) resetTasks(job, stage string) {
 			task.Cause = wire.CauseNone
 		})
 	}
+}
+
+// IsRetryable reports whether a job has ended without success, and may succeed if it runs again.
+func (v *View) IsRetryable(j *wire.Job) bool {
+	hasNotSucceeded := j.Status == wire.Failed || j.Status == wire.Stopped
+	if !hasNotSucceeded || j.Role == wire.Benchmark || j.Kind == kindServe {
+		return false
+	}
+	return !slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool {
+		isTolerated := s.Kind == stagekind.Trial // a study continues without a failed trial
+		return s.Status == wire.Failed && !isTolerated && failsAgain(s)
+	})
+}
+
+// failsAgain reports whether a failed stage has rejected inputs that a retry cannot change. A user can repair what lies outside
+// the job, such as a source, a program or the workers of a deployment, but not an uploaded file.
+func failsAgain(s *wire.Stage) bool {
+	isRepairable := stagekind.Of(s.Kind).FailsExternally && s.Inputs["events"] == ""
+	return s.Cause == wire.CauseGate || (s.Cause == wire.CauseFatal && !isRepairable)
 }

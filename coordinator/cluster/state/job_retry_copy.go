@@ -69,7 +69,7 @@ func (t *tx) copyStage(original *wire.Stage, job string) {
 			s.Result = nil // it describes what was in production when the original ran
 		}
 		if s.Status == wire.Done {
-			s.Reused = originOf(original)
+			s.Reused = OriginOf(original)
 			s.Reason = "unchanged since " + s.Reused
 		}
 	})

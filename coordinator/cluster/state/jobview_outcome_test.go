@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -12,7 +13,7 @@ import (
 
 func (l *log) viewJob(id string) wire.JobView {
 	l.t.Helper()
-	return state.JobView(l.s.Read(), nil, new(l.job(id)), 0)
+	return jobview.Of(l.s.Read(), nil, new(l.job(id)), 0)
 }
 
 func TestJobView_NotesASkippedTrainingAndARefusedPromotion(t *testing.T) {

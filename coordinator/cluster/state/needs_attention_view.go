@@ -52,7 +52,7 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 		if failedAtGate {
 			item.Kind = wire.JobRefused
 		}
-		item.Retryable = v.isRetryable(j)
+		item.Retryable = v.IsRetryable(j)
 		items = append(items, item)
 	}
 	return items
@@ -115,7 +115,7 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	case !evaluated:
 		item.Kind = wire.NotPromoted
 		item.Reason = "it has no evaluation"
-	case hasBaselineWeights(evaluation):
+	case HasBaselineWeights(evaluation):
 		return wire.Attention{}, false // its weights were in production already
 	case evaluation.KeepsStarter(evaluation.Gates):
 		return wire.Attention{}, false // the course needs more data, not a user's help

@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -166,7 +167,7 @@ func BenchmarkFinishedJob_Memory(b *testing.B) {
 func describeJobs(t interface{ Fatal(...any) }, v *state.View) []string {
 	all := []any{v.Hash(), v.Studies(nil, 0), v.Studies(nil, 1), v.CachedResults(), v.References()}
 	for _, j := range v.Jobs(nil, 0) {
-		all = append(all, state.JobView(v, nil, j, state.AllStages), state.JobView(v, nil, j, 0), v.StoredEpochs(j.ID))
+		all = append(all, jobview.Of(v, nil, j, jobview.AllStages), jobview.Of(v, nil, j, 0), v.StoredEpochs(j.ID))
 		for _, s := range v.Stages(nil, j.ID) {
 			round, _ := v.Round(nil, j.ID, s.Name)
 			task, _ := v.Task(nil, state.TaskID(j.ID, s.Name, 0))

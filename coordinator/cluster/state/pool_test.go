@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -19,7 +19,7 @@ func placeOn(node, task string, granted wire.Resources) wire.Assign {
 
 func viewOfJob(c *schedulertest.Cluster, id string) wire.JobView {
 	j, _ := c.Store.Read().Job(nil, id)
-	return state.JobView(c.Store.Read(), nil, j, state.AllStages)
+	return jobview.Of(c.Store.Read(), nil, j, jobview.AllStages)
 }
 
 func TestAssign_RefusesWorkerOfAnotherPool(t *testing.T) {
@@ -93,9 +93,9 @@ func TestJobView_SaysWhatEligibleWorkersLack(t *testing.T) {
 		stage   wire.Stage
 		want    string
 	}{
-		"no worker":  {want: "; no worker is ready"},
-		"empty pool": {workers: []wire.Node{{}}, pool: "red", want: "; no worker of pool red is ready"},
-		"only pools": {workers: []wire.Node{{Pool: "red"}}, want: "; no worker without a pool is ready"},
+		"no worker":  {want: "waits because no worker is ready"},
+		"empty pool": {workers: []wire.Node{{}}, pool: "red", want: "waits because no worker of pool red is ready"},
+		"only pools": {workers: []wire.Node{{Pool: "red"}}, want: "waits because no worker without a pool is ready"},
 		"no GPU":     {workers: []wire.Node{{}}, stage: wire.Stage{GPU: 50}, want: "(no worker offers a GPU)"},
 		"GPU in a pool": {
 			workers: []wire.Node{{}, {Pool: "red", Resources: smallGPU}},
@@ -181,7 +181,7 @@ func TestJobView_SumsReservedCoresAndGPUs(t *testing.T) {
 	c.Must(wire.CmdAssign, placeOn("w", "j/s/1", wire.Resources{Cores: 1, GPUs: wire.GPUs{0, 50}}))
 	c.Must(wire.CmdAssign, placeOn("w", "j/t/0", wire.Resources{Cores: 1}))
 	j, _ := c.Store.Read().Job(nil, "j")
-	listed := state.JobView(c.Store.Read(), nil, j, 0)
+	listed := jobview.Of(c.Store.Read(), nil, j, 0)
 	c.Expect("cores", 4, listed.Cores)
 	c.Expect("GPUs", 1.5, listed.GPUs)
 }

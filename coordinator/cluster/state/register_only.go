@@ -17,7 +17,7 @@ func (t *tx) checkRegisterOnly(model string, version int, job string) *wire.Erro
 		return nil
 	}
 	if v.Stage == wire.Production {
-		return refuseWith(wire.CodePostponed, "%s", explainInProduction(v))
+		return refuseWith(wire.CodePostponed, "%s", ExplainInProduction(v))
 	}
 	if err := t.checkUsable(v); err != nil {
 		return err
@@ -28,11 +28,11 @@ func (t *tx) checkRegisterOnly(model string, version int, job string) *wire.Erro
 	if _, err := t.checkGates(t.model(model), v); err != nil && err.Code == wire.CodeGate {
 		return err
 	}
-	return refuseWith(wire.CodePostponed, "%s", t.view().adviseOnRelease(v, job))
+	return refuseWith(wire.CodePostponed, "%s", t.view().AdviseOnRelease(v, job))
 }
 
-// adviseOnRelease names the commands that release a register-only job's version, which has passed its gates.
-func (v *View) adviseOnRelease(version *wire.ModelVersion, job string) string {
+// AdviseOnRelease names the commands that release a register-only job's version, which has passed its gates.
+func (v *View) AdviseOnRelease(version *wire.ModelVersion, job string) string {
 	const lead = "the job is register-only; to release the version, "
 	command := fmt.Sprintf(`"cohort model promote %s@%d"`, version.Model, version.Version)
 	incoming := 0
@@ -68,27 +68,7 @@ func (v *View) canaryFlagOf(job string, d *wire.Deployment) string {
 	return ""
 }
 
-// addReleaseAdvice sets "why" in the result of a register-only job whose version has passed its gates. The job may have no promote stage,
-// and that stage's advice is outdated once production has changed.
-func (v *View) addReleaseAdvice(j *wire.JobView) {
-	hasOtherReason := j.Result["why"] != nil && !decodeField[bool](j.Result, "postponed")
-	if !j.RegisterOnly || j.Status != wire.Done || hasOtherReason {
-		return
-	}
-	e, ok := v.Evaluation(nil, j.ID+"/"+evaluateStage)
-	if !ok || e.SummarizeFailedGates() != "" {
-		return
-	}
-	version, ok := v.Version(nil, e.Model, decodeField[int](j.Result, "version"))
-	switch {
-	case !ok:
-	case version.Stage != wire.Production:
-		j.Result["why"] = must(json.Marshal(v.adviseOnRelease(version, j.ID)))
-	case j.Result["why"] != nil:
-		j.Result["why"] = must(json.Marshal(explainInProduction(version)))
-	}
-}
-
-func explainInProduction(v *wire.ModelVersion) string {
+// ExplainInProduction says why a register-only job has nothing to release.
+func ExplainInProduction(v *wire.ModelVersion) string {
 	return fmt.Sprintf("%s@%d is already in production, and the job is register-only", v.Model, v.Version)
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -58,7 +58,7 @@ func TestRegisterOnly_NamesTheCommandWithoutAPromoteStage(t *testing.T) {
 	v := l.s.Read()
 	j, _ := v.Job(nil, "trial")
 	const want = `"cohort deploy start rasch@3"`
-	if got := state.JobView(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
+	if got := jobview.Of(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
 		t.Errorf("note = %q, want it to name %s", got, want)
 	}
 }
@@ -81,7 +81,7 @@ func TestRegisterOnly_UpdatesItsAdviceWhenProductionChanges(t *testing.T) {
 	v := l.s.Read()
 	j, _ := v.Job(nil, "trial")
 	const want = "rasch@3 is already in production"
-	if got := state.JobView(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
+	if got := jobview.Of(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
 		t.Errorf("note = %q, want %q", got, want)
 	}
 }

@@ -17,7 +17,7 @@ func (t *tx) unreleasedModelOf(s *wire.Stage) string {
 		return ""
 	}
 	v := t.view()
-	result := v.mergedResult(nil, s.Job)
+	result := v.MergedResult(nil, s.Job)
 	promoted := decodeField[*bool](result, "promoted")
 	hasDeclined := promoted != nil && !*promoted && decodeField[string](result, "model") == settings.Model
 	needsProduction := slices.Equal(settings.Versions, []string{string(wire.Production)})

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -136,7 +137,7 @@ func TestJob_RunsStagesInDependencyOrder(t *testing.T) {
 	if j.Status != wire.Done || j.Ended == 0 {
 		t.Errorf("the job is %+v", j)
 	}
-	view := state.JobView(l.s.Read(), nil, &j, state.AllStages)
+	view := jobview.Of(l.s.Read(), nil, &j, jobview.AllStages)
 	if string(view.Result["a"]) != "2" || string(view.Result["b"]) != "3" || len(view.Stages) != 2 || len(view.Stages[0].TaskList) != 1 {
 		t.Errorf("view %+v", view)
 	}

@@ -78,12 +78,12 @@ func (t *tx) releaseAnswers(s wire.Stage) {
 	if !continuesAnswers(s.Answers) {
 		s.Resolved = withoutBase(s.Resolved)
 	}
-	s.Answers = withoutStored(s.Answers)
+	s.Answers = WithoutStored(s.Answers)
 	t.put(tableStages, &s)
 }
 
-// withoutStored returns a copy of use, which may be nil, without the hashes and settings of another job.
-func withoutStored(use *wire.AnswerUse) *wire.AnswerUse {
+// WithoutStored returns a copy of use, which may be nil, without the hashes and settings of another job.
+func WithoutStored(use *wire.AnswerUse) *wire.AnswerUse {
 	if use == nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -87,7 +88,7 @@ func (l *log) retryExtraction(job string) string {
 func (l *log) warningsOf(job string) string {
 	v := l.s.Read()
 	j, _ := v.Job(nil, job)
-	return string(state.JobView(v, nil, j, 0).Result["warnings"])
+	return string(jobview.Of(v, nil, j, 0).Result["warnings"])
 }
 
 func TestStoredAnswers_NextRunContinues(t *testing.T) {

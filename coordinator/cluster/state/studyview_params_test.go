@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -24,7 +24,7 @@ func TestStudyView_ShowsTheUsedValueOfEachSearchedKey(t *testing.T) {
 	checkParams := func(want string) {
 		t.Helper()
 		study, _ := l.s.Read().StudyOf(nil, "j")
-		got, err := json.Marshal(state.StudyView(l.s.Read(), nil, study, true).Table[0].Params)
+		got, err := json.Marshal(jobview.Study(l.s.Read(), nil, study, true).Table[0].Params)
 		if err != nil {
 			t.Fatal(err)
 		}

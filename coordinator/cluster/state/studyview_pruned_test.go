@@ -3,8 +3,9 @@ package state_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -42,7 +43,7 @@ func (l *log) finishRung(stage string, value float64) {
 func (l *log) expectTrials(wantStates string, wantEnded int) {
 	l.t.Helper()
 	v := l.s.Read()
-	study := state.StudyView(v, nil, new(l.stage(jobfile.StudyStage)), true)
+	study := jobview.Study(v, nil, new(l.stage(jobfile.StudyStage)), true)
 	var states []string
 	for _, trial := range study.Table {
 		if trial.Pruned {
@@ -57,7 +58,7 @@ func (l *log) expectTrials(wantStates string, wantEnded int) {
 	if study.Ended != wantEnded {
 		l.t.Errorf("ended trials of the study = %d, want %d", study.Ended, wantEnded)
 	}
-	parts := state.JobView(v, nil, new(l.job("j")), 1).Stages[0].Parts
+	parts := jobview.Of(v, nil, new(l.job("j")), 1).Stages[0].Parts
 	if got := parts[wire.Done]; got != wantEnded {
 		l.t.Errorf("ended parts of the stage = %d, want %d", got, wantEnded)
 	}
@@ -99,8 +100,8 @@ func TestDescribeSearchedValues_ReplacesTheOverrides(t *testing.T) {
 	l.expectTrials("[pruned]", 1)
 
 	v := l.s.Read()
-	view := state.JobView(v, nil, new(l.job("j")), 0)
-	v.DescribeSearchedValues(&view)
+	builder := jobview.Builder{Progress: jobview.NewProgress(), Now: time.Now}
+	view := builder.Listed(v, nil, new(l.job("j")), 0, nil)
 	const want = `{"best":{"train.lr":0.02},"value":0,"best_trial":0,"trials":[{"number":0,"rung":0,"epochs":0,"value":0,` +
 		`"params":{"train.lr":0.02},"weights_sha256":""}],"importance":null}`
 	if got := string(view.Result["tune"]); got != want {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -39,7 +39,7 @@ func TestStudyView_TakesBestTrialFromStudyResult(t *testing.T) {
 		t.Fatal("no study")
 	}
 	best := func(s *wire.Stage) *wire.Trial {
-		v := state.StudyView(l.s.Read(), nil, s, true)
+		v := jobview.Study(l.s.Read(), nil, s, true)
 		if len(v.Table) != 3 || v.Table[1].Nodes[0] != "a" || v.Failed != 1 {
 			t.Errorf("got %+v", v)
 		}
@@ -53,7 +53,7 @@ func TestStudyView_TakesBestTrialFromStudyResult(t *testing.T) {
 	if b := best(&said); b == nil || b.Number != 2 {
 		t.Errorf("the best is %+v", b)
 	}
-	if v := state.StudyView(l.s.Read(), nil, study, false); v.Table != nil || v.Best.Number != 1 {
+	if v := jobview.Study(l.s.Read(), nil, study, false); v.Table != nil || v.Best.Number != 1 {
 		t.Errorf("in a list: %+v", v)
 	}
 }

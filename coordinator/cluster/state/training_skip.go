@@ -71,13 +71,13 @@ func (t *tx) adoptResult(s, earlier *wire.Stage) {
 		s.Resolved = earlier.Resolved
 		s.Outputs = earlier.Outputs
 		s.Result = earlier.Result
-		s.Reused = originOf(earlier)
+		s.Reused = OriginOf(earlier)
 	})
 	t.copyEvaluation(earlier, s.Job)
 }
 
-// originOf returns the stage that computed a stage's result, as JOB/STAGE.
-func originOf(s *wire.Stage) string { return cmp.Or(s.Reused, s.Job+"/"+s.Name) }
+// OriginOf returns the stage that computed a stage's result, as JOB/STAGE.
+func OriginOf(s *wire.Stage) string { return cmp.Or(s.Reused, s.Job+"/"+s.Name) }
 
 // noteProduction records the production version in a pipeline's run that has just succeeded.
 func (t *tx) noteProduction(job string) {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -33,7 +33,7 @@ func (l *log) expectUsage(want *wire.StageUsage) {
 	l.t.Helper()
 	v := l.s.Read()
 	j, _ := v.Job(nil, "j")
-	s := state.JobView(v, nil, j, 10).Stages[0]
+	s := jobview.Of(v, nil, j, 10).Stages[0]
 	if diff := cmp.Diff(want, s.Usage); diff != "" {
 		l.t.Errorf("usage (-want +got):\n%s", diff)
 	}

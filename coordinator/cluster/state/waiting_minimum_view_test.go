@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -24,7 +24,7 @@ func TestJobView_ShowsStageBelowItsMinimumAsPending(t *testing.T) {
 
 	l.kill("a")
 	job := l.job("j")
-	view := state.JobView(l.s.Read(), nil, &job, state.AllStages)
+	view := jobview.Of(l.s.Read(), nil, &job, jobview.AllStages)
 	type shown struct {
 		Status            wire.Status
 		Reason, JobReason string

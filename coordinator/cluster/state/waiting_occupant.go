@@ -6,9 +6,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// withOccupant returns a stage, or a copy whose reason names a job that runs where the stage waits for room. Alerts do not use it,
+// WithOccupant returns a stage, or a copy whose reason names a job that runs where the stage waits for room. Alerts do not use it,
 // because their text would change with every task.
-func (v *View) withOccupant(w *Watch, s *wire.Stage) *wire.Stage {
+func (v *View) WithOccupant(w *Watch, s *wire.Stage) *wire.Stage {
 	if s.Status != wire.Pending || s.Waits > 0 || v.explainLack(w, s) != "" {
 		return s
 	}

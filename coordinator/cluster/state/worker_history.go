@@ -195,3 +195,15 @@ func creditSteps(h *wire.WorkerHistory, last int64) {
 func wasInRound(worker wire.TrainingWorker, round uint64) bool {
 	return worker.JoinIndex <= round && (worker.Left == "" || round < worker.LeaveIndex)
 }
+
+// WorkerHistory returns a stage's worker history, which is empty if the stage has none.
+func (v *View) WorkerHistory(w *Watch, s *wire.Stage) wire.WorkerHistory {
+	if !hasWorkerHistory(s) {
+		return wire.WorkerHistory{}
+	}
+	record, ok := getRecord[wire.StageEpochs](v, w, tableEpochs, s.Job, s.Name)
+	if !ok || record.History == nil {
+		return wire.WorkerHistory{}
+	}
+	return *record.History
+}

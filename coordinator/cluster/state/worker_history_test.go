@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -66,7 +67,7 @@ func (l trainingLog) kill(node string) {
 
 func (l trainingLog) training() *wire.TrainingView {
 	job := l.job("j")
-	return state.JobView(l.s.Read(), nil, &job, state.AllStages).Training
+	return jobview.Of(l.s.Read(), nil, &job, jobview.AllStages).Training
 }
 
 // checkWorkers compares the history with lines such as "a 1-10 50% lost".
@@ -96,7 +97,7 @@ func TestWorkerHistory_CreditsEachWorkerWithItsSteps(t *testing.T) {
 	l.checkWorkers("a 1-60 30% lost", "b 1-100 50% finished", "c 21-100 20% finished")
 
 	job := l.job("j")
-	stage := state.JobView(l.s.Read(), nil, &job, state.AllStages).Stages[0]
+	stage := jobview.Of(l.s.Read(), nil, &job, jobview.AllStages).Stages[0]
 	if d := cmp.Diff([]string{"a", "b", "c"}, stage.Workers); d != "" {
 		t.Errorf("the stage's workers (-want +got):\n%s", d)
 	}

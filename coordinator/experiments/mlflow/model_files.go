@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/experiments/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
@@ -68,7 +69,7 @@ func findModelDir(v *state.View, path string) (version *wire.ModelVersion, rest 
 		return nil, ""
 	}
 	if j, ok := v.Job(nil, parts[1]); ok {
-		result := decodeResult(state.JobView(v, nil, j, 0).Result)
+		result := decodeResult(jobview.Of(v, nil, j, 0).Result)
 		version, _ = v.Version(nil, result.Model, result.Version)
 	}
 	return version, strings.Join(parts[4:], "/")

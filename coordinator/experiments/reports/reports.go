@@ -13,6 +13,7 @@ import (
 	"net/http"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/stagekind"
@@ -200,7 +201,7 @@ func (s *reports) serveDifferences(r *http.Request) (_ []wire.TestDifference, er
 
 // comparedSummaryOf is like summaryOf, but returns an error as the summary's fault, so that the other runs can still be compared.
 func (s *reports) comparedSummaryOf(ctx context.Context, v *state.View, j *wire.Job) *summary {
-	if view := state.JobView(v, nil, j, 0); view.SkipReason() != "" {
+	if view := jobview.Of(v, nil, j, 0); view.SkipReason() != "" {
 		return &summary{fault: errNotTrained}
 	}
 	found, err := s.summaryOf(ctx, v, j)

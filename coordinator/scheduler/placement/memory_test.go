@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/schedulertest"
@@ -65,7 +65,7 @@ func (c *cluster) runs(when string, want ...string) {
 func (c *cluster) reason(job string) string {
 	v := c.Store.Read()
 	j, _ := v.Job(nil, job)
-	return state.JobView(v, nil, j, state.AllStages).Reason
+	return jobview.Of(v, nil, j, jobview.AllStages).Reason
 }
 
 func TestDecide_DoesNotOvercommitMemory(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/placement"
@@ -224,7 +225,7 @@ func BenchmarkList(b *testing.B) {
 	for b.Loop() {
 		v := c.Store.Read()
 		for _, j := range v.Jobs(nil, 200) {
-			state.JobView(v, nil, j, 0)
+			jobview.Of(v, nil, j, 0)
 		}
 	}
 }

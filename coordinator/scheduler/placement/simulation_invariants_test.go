@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
@@ -159,7 +160,7 @@ func (s *simulation) checkReasons() {
 
 // findUntruth describes what is wrong with the view of a waiting stage, or returns "".
 func (s *simulation) findUntruth(v *state.View, j *wire.Job, stage *wire.Stage) string {
-	view := state.HeldBackJobView(v, nil, j, state.AllStages, s.Queue.HeldBack[j.ID])
+	view := jobview.WithHeldBack(v, nil, j, jobview.AllStages, s.Queue.HeldBack[j.ID])
 	shown := view.Stages[0]
 	running := slices.Collect(v.RunningTasks(j.ID, stage.Name))
 	isUnused := func(node string) bool {

@@ -1,4 +1,4 @@
-package state
+package jobview
 
 import (
 	"encoding/json"

@@ -1,15 +1,16 @@
-package state
+package jobview
 
 import (
 	"slices"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
 // trainingView describes the rounds and workers of a job's running elastic stage, or else of the last elastic stage that ran.
 // It returns nil if there is no round yet. The caller fills in the members' progress reports.
-func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
+func trainingView(v *state.View, w *state.Watch, stages []*wire.Stage) *wire.TrainingView {
 	stage := findTrainingStage(stages)
 	if stage == nil {
 		return nil
@@ -30,30 +31,18 @@ func (v *View) trainingView(w *Watch, stages []*wire.Stage) *wire.TrainingView {
 		view.Limit = stage.Limit
 	}
 	for rank, member := range round.Members {
-		if stage.Status != wire.Pending || v.isRunning(member) { // a waiting stage has no newer round that omits its lost members
+		if stage.Status != wire.Pending || isRunning(v, member) { // a waiting stage has no newer round that omits its lost members
 			view.Members = append(view.Members, wire.MemberView{Member: member, Rank: rank})
 		}
 	}
-	addHistory(view, v.workerHistory(w, stage))
+	addHistory(view, v.WorkerHistory(w, stage))
 	return view
 }
 
 // isRunning reports whether a member still holds its task.
-func (v *View) isRunning(m wire.Member) bool {
+func isRunning(v *state.View, m wire.Member) bool {
 	task, ok := v.Task(nil, m.Task)
 	return ok && task.Status == wire.Running && task.Token == m.Token
-}
-
-// workerHistory returns a stage's worker history, which is empty if the stage has none.
-func (v *View) workerHistory(w *Watch, s *wire.Stage) wire.WorkerHistory {
-	if !hasWorkerHistory(s) {
-		return wire.WorkerHistory{}
-	}
-	record, ok := getRecord[wire.StageEpochs](v, w, tableEpochs, s.Job, s.Name)
-	if !ok || record.History == nil {
-		return wire.WorkerHistory{}
-	}
-	return *record.History
 }
 
 // addHistory copies a worker history to a view, and computes its fractions.

@@ -1,4 +1,4 @@
-package routes
+package jobview
 
 import (
 	"fmt"

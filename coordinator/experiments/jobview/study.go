@@ -1,49 +1,16 @@
-package state
+package jobview
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
 
-	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
 
-// Studies lists up to limit studies, newest first. A limit of 0 means all.
-func (v *View) Studies(w *Watch, limit int) []*wire.Stage {
-	studies := allRecords[wire.Stage](v, w, tableStages, "study")
-
-	// Search the JSON of packed stages first, to avoid decoding the trial stages. False matches are removed below.
-	tuneKind := []byte(`"kind":"` + stagekind.Tune + `"`)
-	for _, p := range linkedJobs(w, v.txn, linkStudy) {
-		for _, e := range p.find(tableStages, "id") {
-			if bytes.Contains(e.row.text, tuneKind) {
-				studies = append(studies, asRecord[wire.Stage](e.row))
-			}
-		}
-	}
-	studies = slices.DeleteFunc(studies, func(s *wire.Stage) bool { return s.Kind != stagekind.Tune })
-
-	slices.SortFunc(studies, func(a, b *wire.Stage) int {
-		return cmp.Or(cmp.Compare(b.CreateIndex, a.CreateIndex), cmp.Compare(b.Job, a.Job), cmp.Compare(b.Name, a.Name))
-	})
-	if limit > 0 && len(studies) > limit {
-		return studies[:limit]
-	}
-	return studies
-}
-
-// StudyOf finds a job's study.
-func (v *View) StudyOf(w *Watch, job string) (*wire.Stage, bool) {
-	s, ok := v.Stage(w, job, jobfile.StudyStage)
-	return s, ok && s.Kind == stagekind.Tune
-}
-
-// StudyView returns the user-facing view of a study. If table is true, it includes a table of the trials.
-func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
+// Study returns the user-facing view of a study. If table is true, it includes a table of the trials.
+func Study(v *state.View, w *state.Watch, s *wire.Stage, table bool) wire.StudyView {
 	view := wire.StudyView{Job: s.Job, Status: s.Status, Reason: s.Reason}
 	if j, ok := v.Job(w, s.Job); ok {
 		view.Name = j.Name
@@ -80,7 +47,7 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 
 // trialsOf returns a study's trials, ordered by number. A trial has one stage per rung, and the last rung determines
 // its status. If withNodes is true, each trial also lists the workers of its last rung.
-func trialsOf(v *View, w *Watch, s *wire.Stage, study wire.TuneSettings, withNodes bool) []wire.TrialView {
+func trialsOf(v *state.View, w *state.Watch, s *wire.Stage, study wire.TuneSettings, withNodes bool) []wire.TrialView {
 	byNumber := map[int]*wire.TrialView{}
 	rungs := v.Parts(w, s.Job, s.Name)
 	for _, rung := range rungs { // the rungs of a trial come in order
@@ -90,7 +57,7 @@ func trialsOf(v *View, w *Watch, s *wire.Stage, study wire.TuneSettings, withNod
 		}
 		trial := byNumber[settings.Number]
 		if trial == nil {
-			trial = &wire.TrialView{Number: settings.Number, Params: v.searchedValues(w, rung, study.Tune, settings.Params)}
+			trial = &wire.TrialView{Number: settings.Number, Params: searchedValues(v, w, rung, study.Tune, settings.Params)}
 			byNumber[settings.Number] = trial
 		}
 		trial.Rung = settings.Rung

@@ -1,9 +1,10 @@
-package state
+package jobview
 
 import (
 	"encoding/json"
 	"slices"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/wire"
 	"cohort/dkt/tune"
@@ -50,7 +51,7 @@ func findPrunedTrials(settings wire.TuneSettings, rungs []*wire.Stage) []int {
 }
 
 // countTrials counts the trials of a study by status.
-func (v *View) countTrials(w *Watch, study *wire.Stage) map[wire.Status]int {
+func countTrials(v *state.View, w *state.Watch, study *wire.Stage) map[wire.Status]int {
 	var settings wire.TuneSettings
 	_ = json.Unmarshal(study.Settings, &settings) // without settings, each trial has the status of its last stage
 	counts := map[wire.Status]int{}

@@ -1,4 +1,4 @@
-package routes
+package jobview
 
 import (
 	"testing"
@@ -33,8 +33,8 @@ func TestAddReports_ExtendsOnlyWorkersThatStillTrain(t *testing.T) {
 func TestProgress_ReadsReportsInAFixedOrder(t *testing.T) {
 	t.Parallel()
 	p := NewProgress()
-	p.put(wire.Progress{Task: "j/train/0", Epoch: 1, Epochs: 2, ValidAUC: 0.6})
-	p.put(wire.Progress{Task: "j/train/1", Epoch: 1, Epochs: 2, ValidAUC: 0.7})
+	p.Put(wire.Progress{Task: "j/train/0", Epoch: 1, Epochs: 2, ValidAUC: 0.6})
+	p.Put(wire.Progress{Task: "j/train/1", Epoch: 1, Epochs: 2, ValidAUC: 0.7})
 	for range 200 {
 		view := wire.JobView{Job: wire.Job{ID: "j"}}
 		p.fill(&view, func(string) bool { return false })

@@ -1,11 +1,11 @@
-package state
+package jobview
 
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -13,7 +13,7 @@ import (
 // The CLI, the web UI and MLflow all show these fields, so that no client interprets a job's result in its own way.
 
 // addOutcome sets a job's ResultNote, TestAUC and Retryable.
-func (v *View) addOutcome(j *wire.JobView) {
+func addOutcome(v *state.View, j *wire.JobView) {
 	var notes []string
 	if reason := j.SkipReason(); reason != "" {
 		notes = append(notes, "training skipped: "+reason)
@@ -24,23 +24,23 @@ func (v *View) addOutcome(j *wire.JobView) {
 			notes = append(notes, "training reused from "+origin)
 		}
 	}
-	if note := v.explainUnreleased(j); note != "" {
+	if note := explainUnreleased(v, j); note != "" {
 		notes = append(notes, note)
 	}
 	j.ResultNote = strings.Join(notes, "; ")
-	j.Retryable = v.isRetryable(&j.Job)
+	j.Retryable = v.IsRetryable(&j.Job)
 }
 
 // explainUnreleased says why a job has not promoted its version. For a job that never promotes, it names the failed gates. It
 // returns "" if there is nothing to explain, or if the job's failure explains it.
-func (v *View) explainUnreleased(j *wire.JobView) string {
+func explainUnreleased(v *state.View, j *wire.JobView) string {
 	promoted := decodeField[*bool](j.Result, "promoted")
 	if j.Status != wire.Done || (promoted != nil && *promoted) {
 		return ""
 	}
-	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+evaluateStage)
+	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+string(stagekind.Evaluate))
 	gaveWay := j.PostponeReason() != "" || decodeField[bool](j.Result, "older_run") || j.RegisterOnly
-	if isEvaluated && hasBaselineWeights(e) && !gaveWay {
+	if isEvaluated && state.HasBaselineWeights(e) && !gaveWay {
 		return "the same weights were already in production"
 	}
 	if why := decodeField[string](j.Result, "why"); (promoted != nil || j.RegisterOnly) && why != "" {
@@ -56,12 +56,6 @@ func (v *View) explainUnreleased(j *wire.JobView) string {
 	return ""
 }
 
-// hasBaselineWeights reports whether a candidate is known to have its baseline's weights. An erasure replaces both hashes with
-// the same marker.
-func hasBaselineWeights(e *wire.Evaluation) bool {
-	return e.Candidate == e.BaselineWeights && e.Candidate != wire.ErasedFile
-}
-
 // decodeField returns a field of a result. It returns the zero value if the field is absent, or if a custom stage has given it
 // another type.
 func decodeField[T any](result map[string]json.RawMessage, key string) T {
@@ -72,21 +66,32 @@ func decodeField[T any](result map[string]json.RawMessage, key string) T {
 	return value
 }
 
-// isRetryable reports whether a job has ended without success, and may succeed if it runs again.
-func (v *View) isRetryable(j *wire.Job) bool {
-	hasNotSucceeded := j.Status == wire.Failed || j.Status == wire.Stopped
-	if !hasNotSucceeded || j.Role == wire.Benchmark || j.Kind == kindServe {
-		return false
+// shortenJobGates applies ShortenGates to the reason and the result of a job.
+func shortenJobGates(v *state.View, j *wire.JobView) {
+	j.Reason = v.ShortenGates(j.ID, j.Reason)
+	var why string
+	if json.Unmarshal(j.Result["why"], &why) == nil && why != "" {
+		j.Result["why"] = encode(v.ShortenGates(j.ID, why))
 	}
-	return !slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool {
-		isTolerated := s.Kind == stagekind.Trial // a study continues without a failed trial
-		return s.Status == wire.Failed && !isTolerated && failsAgain(s)
-	})
 }
 
-// failsAgain reports whether a failed stage has rejected inputs that a retry cannot change. A user can repair what lies outside
-// the job, such as a source, a program or the workers of a deployment, but not an uploaded file.
-func failsAgain(s *wire.Stage) bool {
-	isRepairable := stagekind.Of(s.Kind).FailsExternally && s.Inputs["events"] == ""
-	return s.Cause == wire.CauseGate || (s.Cause == wire.CauseFatal && !isRepairable)
+// addReleaseAdvice sets "why" in the result of a register-only job whose version has passed its gates. The job may have no promote stage,
+// and that stage's advice is outdated once production has changed.
+func addReleaseAdvice(v *state.View, j *wire.JobView) {
+	hasOtherReason := j.Result["why"] != nil && !decodeField[bool](j.Result, "postponed")
+	if !j.RegisterOnly || j.Status != wire.Done || hasOtherReason {
+		return
+	}
+	e, ok := v.Evaluation(nil, j.ID+"/"+string(stagekind.Evaluate))
+	if !ok || e.SummarizeFailedGates() != "" {
+		return
+	}
+	version, ok := v.Version(nil, e.Model, decodeField[int](j.Result, "version"))
+	switch {
+	case !ok:
+	case version.Stage != wire.Production:
+		j.Result["why"] = encode(v.AdviseOnRelease(version, j.ID))
+	case j.Result["why"] != nil:
+		j.Result["why"] = encode(state.ExplainInProduction(version))
+	}
 }

@@ -1,0 +1,46 @@
+package jobview
+
+import (
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+)
+
+// explainJobWait returns a better reason than the stored reason why no stage of a job works, or "". ready is its first ready stage.
+func explainJobWait(v *state.View, w *state.Watch, j *wire.Job, ready *wire.Stage, held state.HeldBack) string {
+	for s := range v.Running(j.ID) {
+		if v.WithWaitReason(w, s).Status == wire.Running {
+			return ""
+		}
+	}
+	explained := extendReason(held, v.WithOccupant(w, v.WithWaitReason(w, ready)))
+	if explained == ready && j.Reason != "" { // not a copy, so it has no better reason
+		return ""
+	}
+	return "stage " + ready.Name + " " + explained.Reason
+}
+
+// waitReason names the first unfinished stage that s waits for. If all dependencies are done, s is an open fan, which
+// waits for its parts.
+func waitReason(v *state.View, s *wire.Stage) string {
+	for _, dependency := range s.After {
+		if before, ok := v.Stage(nil, s.Job, dependency); !ok || before.Status != wire.Done {
+			return "waits for stage " + dependency
+		}
+	}
+	return "waits for its parts"
+}
+
+// extendReason returns a stage, or a copy whose reason names the owner of the reservation if the stage is held back.
+func extendReason(h state.HeldBack, s *wire.Stage) *wire.Stage {
+	job, ok := h[s.Name]
+	if !ok || s.Status != wire.Pending { // the stage may have started since the scheduler's decision
+		return s
+	}
+	owner := "job " + job
+	if job == "" || job == s.Job {
+		owner = "another stage"
+	}
+	extended := *s
+	extended.Reason += "; the free resources are reserved for " + owner
+	return &extended
+}
