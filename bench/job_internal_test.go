@@ -33,7 +33,7 @@ func TestFinishedJob_BreaksDownTotalTime(t *testing.T) {
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("error %v; %s", err, d)
 	}
-	job.Result.Rate = 0
+	delete(job.Result, "answers_per_second")
 	got, err = job.metrics(15*time.Second, 20*time.Second, nil)
 	if d := cmp.Diff(want[:7], got); err != nil || d != "" {
 		t.Errorf("without a rate and memory samples: error %v; %s", err, d)

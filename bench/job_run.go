@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,18 +24,15 @@ train: {epochs: 1}
 // finishedJob holds the fields that the benchmarks need from the output of "cohort job run". Every release prints them.
 type finishedJob struct {
 	Stages []finishedStage
-	Result struct {
-		Data struct{ Answers int64 }
-		Test struct {
-			AUC              float64
-			CalibrationError float64 `json:"calibration_error"`
-		}
-		Epochs       int
-		BestEpoch    int     `json:"best_epoch"`
-		Weights      string  `json:"weights_sha256"`
-		TrainAnswers int64   `json:"train_answers"`
-		Rate         float64 `json:"answers_per_second"`
-	}
+	Result wire.RawResult
+}
+
+// result returns the job's result. Data and Test are empty, and not nil, if the job has ended before their stages.
+func (j finishedJob) result() wire.JobResult {
+	r := j.Result.Decode()
+	r.Data = cmp.Or(r.Data, &wire.ShardResult{})
+	r.Test = cmp.Or(r.Test, &wire.Measures{})
+	return r
 }
 
 type finishedStage struct {
@@ -93,7 +91,7 @@ func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([
 			metrics = job.importMetrics(peaks)
 			err = nil
 		}
-		r := job.Result
+		r := job.result()
 		return metrics, JobOutcome{
 			Answers: r.Data.Answers, Dataset: job.stage("import").Outputs["dataset"], Shards: job.stage("shard").Outputs["shards"],
 			Weights: r.Weights, TestAUC: r.Test.AUC,
@@ -178,8 +176,8 @@ func (j finishedJob) metrics(total, cpu time.Duration, peaks []memorySample) ([]
 		{JobTotal, total.Seconds()},
 		{JobCPU, cpu.Seconds()},
 	}
-	if j.Result.Rate > 0 {
-		metrics = append(metrics, Metric{JobSteps, float64(j.Result.TrainAnswers) / j.Result.Rate})
+	if r := j.result(); r.Rate > 0 {
+		metrics = append(metrics, Metric{JobSteps, float64(r.TrainAnswers) / r.Rate})
 	}
 	metrics = append(metrics, j.importMemory(peaks)...)
 	if len(peaks) > 0 {

@@ -37,10 +37,10 @@ func (r pipelineRun) stages() []finishedStage {
 }
 
 func (r pipelineRun) outcome() JobOutcome {
-	result := r.job.Result
+	result := r.job.result()
 	o := JobOutcome{
 		Answers: result.Data.Answers, Dataset: r.job.stage("validate").Outputs["dataset"], Shards: r.job.stage("shard").Outputs["shards"],
-		Weights: result.Weights, TestAUC: result.Test.AUC, CalibrationError: result.Test.CalibrationError,
+		Weights: result.Weights, TestAUC: result.Test.AUC, CalibrationError: result.Test.Calibration,
 		Epochs: result.Epochs, BestEpoch: result.BestEpoch, TrainWorkers: r.job.stage("train").workers(),
 	}
 	for _, s := range r.stages() {

@@ -59,14 +59,9 @@ func (c *Cluster) Status(ctx context.Context, id string) (Job, error) {
 	if err != nil {
 		return Job{}, err
 	}
-	job := Job{ID: id, Status: view.Status, Reason: view.Reason, Epoch: view.Epoch}
+	job := Job{ID: id, Status: view.Status, Reason: view.Reason, Epoch: view.Epoch, Hash: view.Result.Decode().Weights}
 	if view.Training != nil {
 		job.Training = *view.Training
-	}
-	if raw := view.Result["weights_sha256"]; raw != nil {
-		if err := json.Unmarshal(raw, &job.Hash); err != nil {
-			return job, fmt.Errorf("decode the result of job %s: %w", id, err)
-		}
 	}
 	return job, nil
 }

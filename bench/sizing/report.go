@@ -2,7 +2,6 @@ package sizing
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 
 	"cohort/coordinator/stagekind"
@@ -56,8 +55,11 @@ type Stage struct {
 // describeRun returns the measurement of a job that has succeeded.
 func describeRun(j wire.JobView, size Size) Run {
 	run := Run{Job: j.ID, Size: size, MS: j.Ended - j.Submitted, limiting: findLimitingStage(j.Stages)}
-	_ = json.Unmarshal(j.Result["weights_sha256"], &run.Weights) //nolint:errcheck // the job that reads the data has no weights
-	run.Answers = countAnswers(j)
+	result := j.Result.Decode()
+	run.Weights = result.Weights
+	if result.Data != nil {
+		run.Answers = result.Data.Answers
+	}
 	run.Trainers = countTrainers(j)
 	for _, s := range j.Stages {
 		if s.Reused != "" {
@@ -73,18 +75,6 @@ func describeRun(j wire.JobView, size Size) Run {
 		run.Partial = run.Partial || stage.Partial
 	}
 	return run
-}
-
-// countAnswers returns the size of a job's dataset, or 0 if the job does not report it.
-func countAnswers(j wire.JobView) int64 {
-	var data struct {
-		Answers int64 `json:"answers"`
-	}
-	err := json.Unmarshal(j.Result["data"], &data)
-	if err != nil {
-		return 0
-	}
-	return data.Answers
 }
 
 // countTrainers counts the workers that completed a training step. A worker that joins too late has a task, but no step. If the

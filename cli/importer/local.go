@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,7 +11,6 @@ import (
 	"strconv"
 	"time"
 
-	"cohort/cli/report"
 	"cohort/cli/upload"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
@@ -31,9 +29,33 @@ type importPreview struct {
 	Layout  string                  `json:"layout,omitempty"`
 	Columns jobfile.Columns         `json:"columns"`
 	First   []extract.PreviewAnswer `json:"first_answers"`
-	Dataset report.DatasetResult    `json:"dataset"`
+	Summary datasetSummary          `json:"dataset"`
 
-	DatasetID string `json:"-"`
+	Dataset   wire.ImportResult `json:"-"`
+	DatasetID string            `json:"-"`
+}
+
+// datasetSummary is the dataset in the JSON output of a preview. Unlike a job's result, it has no ID, and keeps empty fields.
+type datasetSummary struct {
+	Events   int64          `json:"events"`
+	Students int64          `json:"students"`
+	Skills   int            `json:"skills"`
+	ReadAs   []string       `json:"read_as"`
+	Answers  int64          `json:"answers"`
+	From     string         `json:"from"`
+	To       string         `json:"to"`
+	Right    float64        `json:"right"`
+	LeftOut  []wire.LeftOut `json:"left_out"`
+	Warnings []string       `json:"warnings"`
+
+	Corrected int64 `json:"corrected,omitempty"`
+}
+
+func summarizeDataset(d wire.ImportResult) datasetSummary {
+	return datasetSummary{
+		Events: d.Events, Students: d.Students, Skills: d.Skills, ReadAs: d.ReadAs, Answers: d.Answers, From: d.From, To: d.To,
+		Right: d.Right, LeftOut: d.LeftOut, Warnings: d.Warnings, Corrected: d.Corrected,
+	}
 }
 
 // ImportLocally runs the import stage in this process, so that it reports exactly what a worker would report. It stores nothing.
@@ -78,8 +100,11 @@ func ImportInto(ctx context.Context, spec jobfile.Spec, put PutFunc) (preview im
 	}
 	preview.First = first
 	preview.DatasetID = result.Dataset.ID
-	err = json.Unmarshal(result.Result, &preview)
-	return preview, err
+	if d := wire.DecodeResult(result.Result).Dataset; d != nil {
+		preview.Dataset = d.ImportResult
+	}
+	preview.Summary = summarizeDataset(preview.Dataset)
+	return preview, nil
 }
 
 // localFiles is a lake.Blobs that reads the client's open files, and discards the blobs that are written.

@@ -1,22 +1,14 @@
 package report
 
 import (
-	"encoding/json"
-
 	"cohort/cli/humanize"
 	"cohort/cli/session"
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
 // printFeatureSummary prints the result of a job of kind features.
-func printFeatureSummary(p *session.Session, j wire.JobView) {
-	var set struct {
-		ID                      string
-		Students, Skills, Items int
-		Cut                     int64
-	}
-	if j.Kind != jobfile.KindFeatures || json.Unmarshal(j.Result["features"], &set) != nil {
+func printFeatureSummary(p *session.Session, set *wire.FeaturesResult) {
+	if set == nil {
 		return
 	}
 	if set.ID == wire.ErasedFile {
@@ -24,7 +16,7 @@ func printFeatureSummary(p *session.Session, j wire.JobView) {
 		return
 	}
 	p.Printf("\nfeatures of %s, %s and %s, %s\n",
-		humanize.Plural(set.Students, "student"), humanize.Plural(set.Skills, "skill"),
-		humanize.Plural(set.Items, "item"), humanize.FormatCutoff(set.Cut))
+		humanize.Plural(int(set.Students), "student"), humanize.Plural(set.Skills, "skill"),
+		humanize.Plural(int(set.Items), "item"), humanize.FormatCutoff(set.Cut))
 	p.Printf("         cohort feature export %.12s --table users --to users.parquet\n", set.ID)
 }

@@ -44,12 +44,12 @@ func ReferToGates(err error, v *wire.VersionView) error {
 // WarnOfFailedGates names the failed gates of a job that has succeeded because it does not promote its version. A job that
 // promotes explains them in its result or its error.
 func WarnOfFailedGates(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView) {
-	r, err := ResultOf(j)
-	if err != nil || j.Status != wire.Done || r.Found == nil || r.Promoted != nil {
+	r := j.Result.Decode()
+	if j.Status != wire.Done || r.Evaluation == nil || r.Promoted != nil {
 		return
 	}
 	var failed []string
-	for _, g := range readGatedEvaluation(ctx, p, api, j.ID, r.Found).Gates {
+	for _, g := range readGatedEvaluation(ctx, p, api, j.ID, r.Evaluation).Gates {
 		if !g.Pass {
 			failed = append(failed, g.Name)
 		}

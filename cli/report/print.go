@@ -40,7 +40,7 @@ func PrintTestResult(p *session.Session, r Result) error {
 	if err := printOverlap(p, r); err != nil {
 		return err
 	}
-	return printGates(p, r.Found)
+	return printGates(p, r.Evaluation)
 }
 
 // measuresHeader is the header of the table of models.
@@ -65,7 +65,7 @@ func (r Result) modelRows() [][]string {
 			rows = append(rows, measuredRow(strings.ReplaceAll(key, "_", " "), m))
 		}
 	}
-	if e := r.Found; e != nil && e.BaselineWeights != "" && e.Overlap == nil && !e.AgainstStarter {
+	if e := r.Evaluation; e != nil && e.BaselineWeights != "" && e.Overlap == nil && !e.AgainstStarter {
 		rows = append(rows, measuredRow(productionName(e), e.Against))
 	}
 	return rows
@@ -102,15 +102,15 @@ func printTestAnswers(p *session.Session, r Result) {
 	}
 	p.Printf("\nheld-out answers after %s, %s of %s predicted\n",
 		r.Cut, humanize.GroupDigits(r.Test.Answers), humanize.GroupDigits(r.Cut.After))
-	if r.NewSkills > 0 {
-		p.Printf("%s held-out answers are on skills that do not occur before the cut\n", humanize.GroupDigits(r.NewSkills))
+	if r.NewSkillAnswers > 0 {
+		p.Printf("%s held-out answers are on skills that do not occur before the cut\n", humanize.GroupDigits(r.NewSkillAnswers))
 	}
 }
 
 // printOverlap prints the comparison with the production model if that comparison covers only some, or none, of the
 // test students.
 func printOverlap(p *session.Session, r Result) error {
-	e := r.Found
+	e := r.Evaluation
 	if e == nil || e.Overlap == nil {
 		return nil
 	}
@@ -132,8 +132,8 @@ func improvementHint(r Result) string {
 	} else if r.Kind == "" {
 		hint = "try model: {kind: rekt}"
 	}
-	if len(r.Changed) == 0 {
+	if len(r.ChangedSettings) == 0 {
 		return hint
 	}
-	return fmt.Sprintf("the job file changes %s; try the defaults first; otherwise, %s", strings.Join(r.Changed, ", "), hint)
+	return fmt.Sprintf("the job file changes %s; try the defaults first; otherwise, %s", strings.Join(r.ChangedSettings, ", "), hint)
 }

@@ -11,17 +11,23 @@ import (
 
 // ReadJobResult returns a job's result, with its report and its gates. A failure to fetch those is only a warning, so
 // that the exit code still describes the job.
-func ReadJobResult(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView) (Result, error) {
-	r, err := ResultOf(j)
-	if err != nil || r.Test == nil {
-		return r, err
+func ReadJobResult(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView) Result {
+	return readDetails(ctx, p, api, j, j.Result.Decode())
+}
+
+// readDetails adds the report and the gates to the result of a job that has tested a model.
+func readDetails(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView, result wire.JobResult) Result {
+	r := Result{JobResult: result, RegisterOnly: j.RegisterOnly}
+	if r.Test == nil {
+		return r
 	}
+	var err error
 	r.Report, err = api.JobReport(ctx, j.ID)
 	WarnIfUnreadable(p, "the AUC's confidence interval and the AUC by skill", err)
-	if r.Found != nil {
-		r.Found = readGatedEvaluation(ctx, p, api, j.ID, r.Found)
+	if r.Evaluation != nil {
+		r.Evaluation = readGatedEvaluation(ctx, p, api, j.ID, r.Evaluation)
 	}
-	return r, nil
+	return r
 }
 
 // readGatedEvaluation returns the cluster's record of the evaluation in a job's result, because only the record has the

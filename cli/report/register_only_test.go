@@ -14,7 +14,8 @@ func TestPrintRegisteredVersion_NamesTheCommandOfARegisterOnlyJob(t *testing.T) 
 	sameWeights := &wire.Evaluation{Candidate: "w", BaselineWeights: "w"}
 	for name, promoted := range map[string]*bool{"refused": new(false), "no promote stage": nil} {
 		var out strings.Builder
-		outcome := ModelOutcome{Model: "tutor", Version: 2, Promoted: promoted, Why: command, Found: sameWeights, RegisterOnly: true}
+		summary := wire.ResultSummary{Model: "tutor", Version: 2, Promoted: promoted, Why: command}
+		outcome := Result{JobResult: wire.JobResult{ResultSummary: summary, Evaluation: sameWeights}, RegisterOnly: true}
 		printRegisteredVersion(&session.Session{Out: &session.Sink{W: &out}}, outcome, false)
 		if !strings.Contains(out.String(), command) {
 			t.Errorf("%s: got %q, want it to name %q", name, out.String(), command)

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/json"
 	"time"
 
 	"cohort/cli/humanize"
@@ -10,9 +9,8 @@ import (
 )
 
 // printScores prints the summary of a job that has scored students.
-func printScores(p *session.Session, j wire.JobView) {
-	var s wire.ScoreSummary
-	if json.Unmarshal(j.Result["scores"], &s) != nil {
+func printScores(p *session.Session, s *wire.ScoreSummary) {
+	if s == nil {
 		return
 	}
 	p.Printf("\nscored %s with %s@%d at %s: %s\n", humanize.Plural(int(s.Students), "student"), s.Model, s.Version,

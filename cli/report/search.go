@@ -35,25 +35,15 @@ func PlainValue(v json.RawMessage) string {
 }
 
 // printSearch prints the results of a job's hyperparameter search and cross-validation.
-func printSearch(p *session.Session, j wire.JobView) error {
-	var tuned wire.Tuned
-	var folds wire.Crossed
-	for key, into := range map[string]any{"tune": &tuned, "cross": &folds} {
-		if raw := j.Result[key]; raw != nil {
-			if err := json.Unmarshal(raw, into); err != nil {
-				return fmt.Errorf("read result %s of job %s: %w", key, j.ID, err)
-			}
-		}
-	}
-	if tuned.Best != nil {
+func printSearch(p *session.Session, tuned *wire.Tuned, folds *wire.Crossed) {
+	if tuned != nil && tuned.Best != nil {
 		const label = "study    "
 		line := fmt.Sprintf("trial %d is the best, validation AUC %.4f: %s", tuned.Number, tuned.Value, FormatSettings(tuned.Best))
 		p.Printf("%s\n", textfit.WrapLine(label+line, len(label), textfit.TerminalWidth(p.Out.W)))
 	}
-	if len(folds.AUC) > 0 {
-		p.Printf("folds    %s\n", describeFolds(folds))
+	if folds != nil && len(folds.AUC) > 0 {
+		p.Printf("folds    %s\n", describeFolds(*folds))
 	}
-	return nil
 }
 
 func describeFolds(c wire.Crossed) string {

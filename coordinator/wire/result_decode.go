@@ -34,14 +34,19 @@ func (r RawResult) Only(names ...string) RawResult {
 	return kept
 }
 
-// DecodeResult decodes the result of a single stage, as RawResult.Decode does. A result that is not a JSON object has no fields.
-func DecodeResult(text json.RawMessage) JobResult {
-	var fields RawResult
+// DatasetFields returns the raw fields of the dataset, for callers that pass them on unchanged. It is nil without a dataset.
+func (r RawResult) DatasetFields() map[string]json.RawMessage { return SplitResult(r["dataset"]) }
+
+// SplitResult returns the fields of a single stage's result. A result that is not a JSON object has no fields.
+func SplitResult(text json.RawMessage) (fields RawResult) {
 	if json.Unmarshal(text, &fields) != nil {
-		return JobResult{}
+		return nil
 	}
-	return fields.Decode()
+	return fields
 }
+
+// DecodeResult decodes the result of a single stage, as RawResult.Decode does.
+func DecodeResult(text json.RawMessage) JobResult { return SplitResult(text).Decode() }
 
 // resultFields maps the JSON names of JobResult and ResultSummary to the indexes of their fields.
 var resultFields = map[reflect.Type]map[string][]int{

@@ -66,7 +66,7 @@ func TestImport_ReportsAbsentGroupColumn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var result struct{ Dataset importResult }
+	var result struct{ Dataset wire.ImportResult }
 	if err := json.Unmarshal(r.Result, &result); err != nil {
 		t.Fatal(err)
 	}

@@ -6,13 +6,15 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
 )
 
 // A space after the student does not affect the result, but keeps a row from being read by column.
 func TestImport_ColumnsGiveTheSameResultAsRows(t *testing.T) {
 	t.Parallel()
 	for _, last := range []string{"2026-01-07 10:00:00", "1970-01-01 00:03:10"} {
-		var results [2]importResult
+		var results [2]wire.ImportResult
 		for n, space := range []string{" ", ""} {
 			var log strings.Builder
 			log.WriteString("user,problem,skill,correct,time\n")

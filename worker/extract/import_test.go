@@ -39,7 +39,7 @@ func TestImport_ProducesDatasetThatCanBeSharded(t *testing.T) {
 	if len(b.seen) == 0 {
 		t.Error("no progress")
 	}
-	var out struct{ Dataset importResult }
+	var out struct{ Dataset wire.ImportResult }
 	if err := json.Unmarshal(r.Result, &out); err != nil || out.Dataset.Rows != 6 || out.Dataset.ID != d.ID {
 		t.Errorf("result %s: %v", r.Result, err)
 	}

@@ -51,7 +51,7 @@ func TestImport_ReportsValuesTreatedAsMissing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out struct{ Dataset importResult }
+	var out struct{ Dataset wire.ImportResult }
 	if err := json.Unmarshal(r.Result, &out); err != nil || len(out.Dataset.Warnings) != 1 || !strings.Contains(out.Dataset.Warnings[0], `"NA" is read as a missing value; to read it as a name, set data.columns.missing: [""]`) {
 		t.Errorf("%s, %v", r.Result, err)
 	}

@@ -12,7 +12,7 @@ import (
 // joinedWarnings returns the warnings of an extraction, one per line.
 func joinedWarnings(t *testing.T, r wire.TaskResult, err error) string {
 	t.Helper()
-	var out struct{ Dataset importResult }
+	var out struct{ Dataset wire.ImportResult }
 	if err != nil || json.Unmarshal(r.Result, &out) != nil {
 		t.Fatalf("got %s, %v, want a dataset", r.Result, err)
 	}

@@ -85,7 +85,7 @@ func TestCheckPlausibility_WarnsOnlyOfImplausibleLogs(t *testing.T) {
 			writeLakeFile(t, s, k, text)
 		}
 		r, _, err := newStageRunner(t).extractDir(s, "", "", "")
-		var out struct{ Dataset importResult }
+		var out struct{ Dataset wire.ImportResult }
 		if err != nil || json.Unmarshal(r.Result, &out) != nil {
 			t.Fatalf("%s: %s, %v", name, r.Result, err)
 		}

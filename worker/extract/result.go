@@ -11,31 +11,9 @@ import (
 	"cohort/worker/task"
 )
 
-// importResult is the result of an import, as JSON.
-type importResult struct {
-	ID       string       `json:"id"`
-	Events   int64        `json:"events"`
-	Students int64        `json:"students"`
-	Skills   int          `json:"skills"`
-	Rows     int64        `json:"rows"`
-	Dropped  []table.Drop `json:"dropped,omitempty"` // counts of the rows that were skipped, by reason
-
-	ReadAs []string `json:"read_as,omitempty"` // the detected formats of the file
-	From   string   `json:"from,omitempty"`    // time of the first event; empty if times only give an order
-	To     string   `json:"to,omitempty"`      // time of the last event
-	// Answers can be less than Events, because an answer has an event for each of its skills.
-	Answers int64   `json:"answers,omitempty"`
-	Right   float64 `json:"right,omitempty"` // fraction of the answers that are correct
-	// Corrected counts the answers whose skills, outcome, item or student a newer record has changed in this run.
-	Corrected int64 `json:"corrected,omitempty"`
-
-	LeftOut  []wire.LeftOut `json:"left_out,omitempty"` // the files, rows and events that were omitted from the dataset
-	Warnings []string       `json:"warnings,omitempty"`
-}
-
-// extractResult is the result of an extraction, as JSON.
+// extractResult is a wire.DatasetResult that reports Read and Rejected even if they are 0.
 type extractResult struct {
-	importResult
+	wire.ImportResult
 	Read     int64 `json:"read"` // rows read by this extraction, without those of earlier extractions
 	Rejected int64 `json:"rejected"`
 	Gap      int64 `json:"gap,omitempty"`    // see lake.Extraction.Gap
@@ -46,12 +24,20 @@ type extractResult struct {
 // summarizeExtraction returns the parts of a result that follow from an extraction's manifests. first is the first rejected row, or nil.
 func summarizeExtraction(e *lake.Extraction, m *lake.Manifest, first *lake.Reject) extractResult {
 	return extractResult{
-		importResult: importResult{
+		ImportResult: wire.ImportResult{
 			ID: e.Dataset, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows,
 			LeftOut: slices.Concat(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, first), omittedAnswers(e.Omitted)),
 		},
 		Rejected: e.Rejected, Gap: e.Gap,
 	}
+}
+
+// describeDrops returns the counts of skipped rows as a result has them.
+func describeDrops(drops []table.Drop) (counts []wire.DroppedRows) {
+	for _, d := range drops {
+		counts = append(counts, wire.DroppedRows{Reason: d.Reason, Rows: d.Rows, At: d.At})
+	}
+	return counts
 }
 
 func (d extractResult) encode() (json.RawMessage, error) { return task.EncodeResult("dataset", d) }

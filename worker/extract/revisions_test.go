@@ -207,7 +207,7 @@ func TestRevisions_CountChangesInAnyTeamAndAreNotDuplicates(t *testing.T) {
 	if diff := cmp.Diff(alone, together); diff != "" {
 		t.Errorf("result (-alone +together):\n%s", diff)
 	}
-	var result struct{ Dataset importResult }
+	var result struct{ Dataset wire.ImportResult }
 	p.mustSucceed(json.Unmarshal(alone.Result, &result))
 	if got := result.Dataset.Corrected; got != 3 {
 		t.Errorf("corrected answers = %d, want 3", got)

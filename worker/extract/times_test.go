@@ -22,7 +22,7 @@ import (
 )
 
 // importIn2026 imports a log. The run's time is in February 2026.
-func (b *stageRunner) importIn2026(log string) (d importResult, err error) {
+func (b *stageRunner) importIn2026(log string) (d wire.ImportResult, err error) {
 	b.t.Helper()
 	s := importSettings()
 	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
@@ -36,7 +36,7 @@ func (b *stageRunner) importIn2026(log string) (d importResult, err error) {
 	if err != nil {
 		return d, err
 	}
-	var out struct{ Dataset importResult }
+	var out struct{ Dataset wire.ImportResult }
 	if err := json.Unmarshal(r.Result, &out); err != nil {
 		b.t.Fatal(err)
 	}

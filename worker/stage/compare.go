@@ -15,12 +15,6 @@ import (
 	"cohort/worker/task"
 )
 
-// compareResult is the result of a comparison, as JSON.
-type compareResult struct {
-	Dataset string `json:"dataset,omitempty"`
-	Weights string `json:"weights_sha256,omitempty"`
-}
-
 // runCompare compares reproduced data and weights with the manifest of the model. It returns an
 // error if they differ.
 func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
@@ -36,7 +30,7 @@ func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	if err != nil {
 		return r, err
 	}
-	var same compareResult
+	var same wire.ReproducedResult
 	same.Dataset = a.Stage.Inputs["dataset"]
 	if same.Dataset != "" {
 		d, err := lake.FirstDifference(ctx, env.Blobs, m.Dataset, same.Dataset)

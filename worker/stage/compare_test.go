@@ -59,7 +59,7 @@ func TestCompare_ChecksReproductionAgainstManifest(t *testing.T) {
 		in := map[string]string{"manifest": manifest, "dataset": c.dataset, "weights": c.weights}
 		r, err := b.run(stagekind.Compare, nil, in)
 		if c.want == "" {
-			var out struct{ Reproduced compareResult }
+			var out struct{ Reproduced wire.ReproducedResult }
 			if err != nil || json.Unmarshal(r.Result, &out) != nil || out.Reproduced.Dataset != was || c.weights != "" && out.Reproduced.Weights != hash {
 				t.Errorf("%s: %s, %v", name, r.Result, err)
 			}

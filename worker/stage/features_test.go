@@ -82,7 +82,7 @@ func (b *stageRunner) dataset(events []dataplane.Event) string {
 }
 
 // features runs the stage and reads its set.
-func (b *stageRunner) features(s wire.FeaturesSettings, in map[string]string) (*lake.FeatureSet, featuresResult) {
+func (b *stageRunner) features(s wire.FeaturesSettings, in map[string]string) (*lake.FeatureSet, wire.FeaturesResult) {
 	b.t.Helper()
 	r, err := b.run(stagekind.Features, s, in)
 	if err != nil {
@@ -92,7 +92,7 @@ func (b *stageRunner) features(s wire.FeaturesSettings, in map[string]string) (*
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	var out struct{ Features featuresResult }
+	var out struct{ Features wire.FeaturesResult }
 	if err := json.Unmarshal(r.Result, &out); err != nil {
 		b.t.Fatal(err)
 	}

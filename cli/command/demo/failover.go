@@ -2,7 +2,6 @@ package demo
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -16,7 +15,6 @@ import (
 	"cohort/cli/humanize"
 	"cohort/cli/interruption"
 	"cohort/cli/localcluster"
-	"cohort/cli/report"
 	"cohort/cli/session"
 	"cohort/cli/submit"
 	"cohort/cli/textfit"
@@ -255,10 +253,7 @@ func (d *failoverDemo) trainUndisturbed(ctx context.Context, spec jobfile.Spec, 
 	if err := checkTrainedAlone(undisturbed, lastStepOf(disturbed)); err != nil {
 		return err
 	}
-	first, err := report.ResultOf(disturbed)
-	if err != nil {
-		return err
-	}
+	first := disturbed.Result.Decode()
 	d.say("   The weights from 3 workers with kills, and from 1 worker without faults:")
 	d.say("     sha256:%s", first.Weights)
 	d.say("     sha256:%s", second.Weights)
@@ -276,10 +271,9 @@ func (d *failoverDemo) submitSilently(ctx context.Context, spec jobfile.Spec) (i
 }
 
 // awaitResult waits for a job to end, and returns an error unless it has succeeded.
-func (d *failoverDemo) awaitResult(ctx context.Context, id string) (wire.JobView, report.Result, error) {
+func (d *failoverDemo) awaitResult(ctx context.Context, id string) (wire.JobView, wire.JobResult, error) {
 	j, err := d.cluster.awaitJob(ctx, id, func(j wire.JobView) (bool, error) { return j.Status == wire.Done, nil })
-	r, decodeErr := report.ResultOf(j)
-	return j, r, errors.Join(err, decodeErr)
+	return j, j.Result.Decode(), err
 }
 
 // joinNames returns a list such as "a, b and c".

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"cohort/cli/humanize"
-	"cohort/cli/report"
 	"cohort/cli/submit"
 	"cohort/coordinator/wire"
 )
@@ -101,9 +100,9 @@ func describeSteps(w wire.TrainingWorker) string {
 }
 
 // checkDisturbedResult returns an error unless the job has deployed weights that depend on the steps after the kills.
-func checkDisturbedResult(r report.Result) error {
-	if r.Best != r.Epochs {
-		return fmt.Errorf("the weights are those of epoch %d of %d, so their hash does not cover the whole training", r.Best, r.Epochs)
+func checkDisturbedResult(r wire.JobResult) error {
+	if r.BestEpoch != r.Epochs {
+		return fmt.Errorf("the weights are those of epoch %d of %d, so their hash does not cover the whole training", r.BestEpoch, r.Epochs)
 	}
 	if r.Test == nil || r.Promoted == nil || !*r.Promoted {
 		return fmt.Errorf("the model was not deployed: %s", humanize.ValueOrDash(r.Why))

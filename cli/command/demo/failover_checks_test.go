@@ -3,7 +3,6 @@ package demo
 import (
 	"testing"
 
-	"cohort/cli/report"
 	"cohort/coordinator/wire"
 )
 
@@ -94,9 +93,9 @@ func TestFailoverChecks_RejectResultsThatProveNothing(t *testing.T) {
 	cached.Stages[0].Reused = "demo-1/train"
 	resumed := demoJob(wire.Done, 0, wire.TrainingWorker{Node: "w1", FirstStep: 40, LastStep: 90})
 	shared := demoJob(wire.Done, 0, trainingWorker("w1"), trainingWorker("w3"))
-	deployed := report.Result{Epochs: 8, Best: 8, Test: &wire.Measures{}, ModelOutcome: report.ModelOutcome{Promoted: new(true)}}
+	deployed := wire.JobResult{Epochs: 8, BestEpoch: 8, ResultSummary: wire.ResultSummary{Test: &wire.Measures{}, Promoted: new(true)}}
 	early := deployed
-	early.Best = 1
+	early.BestEpoch = 1
 	rejected := deployed
 	rejected.Promoted = new(false)
 	for _, c := range []struct {

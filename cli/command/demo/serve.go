@@ -74,10 +74,7 @@ func (d *demonstration) run(ctx context.Context, id string) error {
 	}
 	why := submit.JobError(j)
 	if why == nil {
-		r, err := report.ResultOf(j)
-		if err != nil {
-			return err
-		}
+		r := j.Result.Summary()
 		why = d.serve(ctx, d.deploys && r.Promoted != nil && *r.Promoted)
 	}
 	if d.Format == "json" {

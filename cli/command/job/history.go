@@ -98,7 +98,7 @@ func bestAUC(j wire.JobView) string {
 	if j.TestAUC != 0 {
 		return humanize.FourDigits(j.TestAUC)
 	}
-	if j.Result["test"] != nil { // the job has kept an earlier model
+	if j.Result.Summary().Test != nil { // the job has kept an earlier model
 		return "-"
 	}
 	return aucOf(j)

@@ -42,20 +42,14 @@ func (p *program) jobReport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := report.ReadJobResult(c.Context, p.Session, api, j)
-	if err != nil {
-		return err
-	}
-	found := testDetails{overall: r, BySkill: r.Report.Skills}
-	if found.StudentGroups, err = StudentGroupsOf(j); err != nil {
-		return err
-	}
+	r := report.ReadJobResult(c.Context, p.Session, api, j)
+	found := testDetails{overall: r, BySkill: r.Report.Skills, StudentGroups: r.StudentGroups}
 	for _, s := range j.Stages {
 		if s.Kind == stagekind.Validate && s.Outputs["report"] != "" {
 			return p.printReport(c, api, s.Outputs["report"], j.Stages, found)
 		}
 	}
-	if j.Result["dataset"] != nil || r.Test != nil {
+	if r.Dataset != nil || r.Test != nil {
 		return p.printUnvalidated(j, found)
 	}
 	return &exitcode.Error{Code: exitcode.NotFound, Text: fmt.Sprintf("job %s has no report yet because it has not validated any data", j.ID)}
@@ -81,20 +75,12 @@ func (p *program) printTestDetails(details testDetails) error {
 // printUnvalidated shows the report of a job without a validate stage.
 func (p *program) printUnvalidated(j wire.JobView, details testDetails) error {
 	if p.Format != "json" {
-		if err := report.PrintDataset(p.Session, j); err != nil {
-			return err
-		}
+		report.PrintDataset(p.Session, j.Kind, details.overall.Dataset)
 		return p.printTestDetails(details)
 	}
 	shown := map[string]any{}
-	if found := j.Result["dataset"]; found != nil {
-		var members map[string]json.RawMessage
-		if err := json.Unmarshal(found, &members); err != nil {
-			return fmt.Errorf("cannot decode the \"dataset\" field in the result of job %s: %w", j.ID, err)
-		}
-		for key, value := range members {
-			shown[key] = value
-		}
+	for key, value := range j.Result.DatasetFields() {
+		shown[key] = value
 	}
 	if details.BySkill != nil {
 		shown["by_skill"] = details.BySkill
@@ -162,14 +148,4 @@ func readGroups(ctx context.Context, api *client.Client, stages []wire.StageView
 		return nil, fmt.Errorf("evaluation %s: %w", stages[k].Outputs["report"], err)
 	}
 	return report.Groups, nil
-}
-
-// StudentGroupsOf returns the metrics by student group in a job's result, or nil if the job has none.
-func StudentGroupsOf(j wire.JobView) (groups []wire.StudentGroup, err error) {
-	if raw := j.Result["student_groups"]; raw != nil {
-		if err := json.Unmarshal(raw, &groups); err != nil {
-			return nil, fmt.Errorf("cannot decode the \"student_groups\" field in the result of job %s: %w", j.ID, err)
-		}
-	}
-	return groups, nil
 }

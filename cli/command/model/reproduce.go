@@ -1,7 +1,6 @@
 package model
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
@@ -75,10 +74,8 @@ func (p *program) reproduceModel(c *cli.Context) error {
 
 // usedStoredDataset reports whether a job took its events from a stored dataset instead of its source.
 func usedStoredDataset(j wire.JobView) bool {
-	var dataset struct {
-		Stored bool `json:"stored"`
-	}
-	return json.Unmarshal(j.Result["dataset"], &dataset) == nil && dataset.Stored
+	dataset := j.Result.Decode().Dataset
+	return dataset != nil && dataset.Stored
 }
 
 // reproductionError returns an error unless the reproduction job succeeded. The exit code is 1 if the comparison found a

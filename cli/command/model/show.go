@@ -180,8 +180,8 @@ func (p *program) usedTrainSettings(ctx context.Context, api *client.Client, s M
 	}
 	j, err := api.JobStages(ctx, s.Job, "1")
 	report.WarnIfUnreadable(p.Session, "the learning rate and the batch size", err)
-	if r, err := report.ResultOf(j); err == nil && r.Weights == s.WeightsHash {
-		t.LR = cmp.Or(t.LR, r.LR)
+	if r := j.Result.Decode(); r.Weights == s.WeightsHash {
+		t.LR = cmp.Or(t.LR, r.LearningRate)
 		t.Batch = cmp.Or(t.Batch, r.Batch)
 	}
 	return t

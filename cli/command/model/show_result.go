@@ -27,18 +27,16 @@ func ReadVersionResult(ctx context.Context, p *session.Session, api *client.Clie
 	if err != nil && !session.IsNotFound(err) {
 		return report.Result{}, err
 	}
-	r, err := report.ReadJobResult(ctx, p, api, j)
-	if err != nil {
-		return r, err
-	}
+	r := report.ReadJobResult(ctx, p, api, j)
 	if r.Test == nil || *r.Test != e.Of {
-		r = report.Result{Kind: s.Lineage.Spec.Kind, Test: &e.Of, Baselines: baselinesOf(e), Cut: e.Cut}
+		summary := wire.ResultSummary{Kind: s.Lineage.Spec.Kind, Test: &e.Of, Baselines: baselinesOf(e)}
+		r = report.Result{JobResult: wire.JobResult{ResultSummary: summary, Cut: e.Cut}}
 		r.Report.NoInterval = "the job's test predictions are no longer stored"
 		if !s.HasWeights() { // the manifest, which names the kind, is deleted with the weights
 			r.Kind = "this version"
 		}
 	}
-	r.Found = e
+	r.Evaluation = e
 	return r, nil
 }
 

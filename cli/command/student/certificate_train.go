@@ -2,7 +2,6 @@ package student
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"os"
@@ -100,8 +99,9 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	if err := submit.JobError(j); err != nil {
 		return t, err
 	}
-	if err := json.Unmarshal(j.Result["weights_sha256"], &t.Weights); err != nil {
-		return t, fmt.Errorf("read the weights hash in the result of job %s: %w", j.ID, err)
+	t.Weights = j.Result.Decode().Weights
+	if t.Weights == "" {
+		return t, fmt.Errorf("the result of job %s has no weights hash", j.ID)
 	}
 	why, err := describeDataDifference(ctx, api, j, m.Current)
 	t.Same = t.Weights == t.Certified && why == ""

@@ -41,6 +41,8 @@ func (s *schemas) of(t reflect.Type) object {
 		return object{}
 	case reflect.TypeFor[[]byte]():
 		return object{"type": "string", "contentEncoding": "base64"}
+	case reflect.TypeFor[wire.RawResult]():
+		return s.of(reflect.TypeFor[wire.JobResult]())
 	case reflect.TypeFor[wire.SkillList]():
 		return s.of(reflect.TypeFor[[]string]())
 	case reflect.TypeFor[wire.SkillName]():

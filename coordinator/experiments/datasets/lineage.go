@@ -1,6 +1,7 @@
 package datasets
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -76,18 +77,7 @@ func (t Tracer) originOf(s *wire.Stage) (*wire.DatasetOrigin, error) {
 	if err := json.Unmarshal(s.Settings, &settings); err != nil {
 		return nil, fmt.Errorf("read the settings of %s/%s: %w", s.Job, s.Name, err)
 	}
-	var result struct {
-		Dataset struct {
-			ReadAs   []string       `json:"read_as"`
-			LeftOut  []wire.LeftOut `json:"left_out"`
-			Dropped  []lake.Count   `json:"dropped"`
-			Warnings []string       `json:"warnings"`
-		} `json:"dataset"`
-	}
-	if err := decodeResult(s, &result); err != nil {
-		return nil, err
-	}
-	read := result.Dataset
+	read := cmp.Or(wire.DecodeResult(s.Result).Dataset, &wire.DatasetResult{})
 	if read.LeftOut == nil { // early releases recorded only Dropped
 		for _, d := range read.Dropped {
 			read.LeftOut = append(read.LeftOut, wire.LeftOut{Count: d.Rows, What: "row", Reason: d.Reason, At: d.At})
@@ -104,14 +94,9 @@ func (t Tracer) originOf(s *wire.Stage) (*wire.DatasetOrigin, error) {
 	}, nil
 }
 
-func decodeResult(s *wire.Stage, into any) error {
-	if len(s.Result) == 0 {
-		return nil
-	}
-	if err := json.Unmarshal(s.Result, into); err != nil {
-		return fmt.Errorf("read the result of %s/%s: %w", s.Job, s.Name, err)
-	}
-	return nil
+// validationOf returns the result of a validate stage, or an empty result if the stage has none.
+func validationOf(s *wire.Stage) *wire.ValidationResult {
+	return cmp.Or(wire.DecodeResult(s.Result).Validation, &wire.ValidationResult{})
 }
 
 // originOfValidated returns the origin of a validated dataset. It describes the job's extraction and adds the events
@@ -132,15 +117,7 @@ func (t Tracer) originOfValidated(ctx context.Context, s *wire.Stage) (*wire.Dat
 	if settings.From != 0 || settings.To != 0 {
 		o.Source += ", within the run's source.from and source.to"
 	}
-	var result struct {
-		Validation struct {
-			Excluded int64 `json:"excluded"`
-		} `json:"validation"`
-	}
-	if err := decodeResult(s, &result); err != nil {
-		return nil, err
-	}
-	if n := result.Validation.Excluded; n > 0 {
+	if n := validationOf(s).Excluded; n > 0 {
 		o.LeftOut = append(o.LeftOut, wire.LeftOut{Count: n, What: "event", Reason: "the answer key was wrong (data.exclude)"})
 	}
 	quarantined, err := t.quarantinedBy(ctx, s)
@@ -157,13 +134,7 @@ func (t Tracer) originOfValidated(ctx context.Context, s *wire.Stage) (*wire.Dat
 func (t Tracer) quarantinedBy(ctx context.Context, s *wire.Stage) ([]quality.Quarantined, error) {
 	hash := s.Outputs["report"]
 	if !lake.ValidHash(hash) {
-		var result struct {
-			Validation struct {
-				Quarantined int64 `json:"quarantined"`
-			} `json:"validation"`
-		}
-		err := decodeResult(s, &result)
-		return []quality.Quarantined{{Reason: "quarantined by the checks", Events: result.Validation.Quarantined}}, err
+		return []quality.Quarantined{{Reason: "quarantined by the checks", Events: validationOf(s).Quarantined}}, nil
 	}
 	var report quality.Report
 	text, err := lake.Read(ctx, t.Blobs, hash)

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -237,15 +236,8 @@ func (s *scrape) collectValidation(j *wire.Job) bool {
 	if !ok {
 		return false
 	}
-	var r struct {
-		Validation *struct {
-			OK          bool  `json:"ok"`
-			Events      int64 `json:"events"`
-			Quarantined int64 `json:"quarantined"`
-			Rejected    int64 `json:"rejected"`
-		} `json:"validation"`
-	}
-	if json.Unmarshal(st.Result, &r) != nil || r.Validation == nil {
+	r := wire.DecodeResult(st.Result)
+	if r.Validation == nil {
 		return false
 	}
 	s.flag("data_passed", r.Validation.OK, j.Name)

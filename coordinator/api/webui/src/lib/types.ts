@@ -1,6 +1,5 @@
 // The types of the API's JSON. "npm run types" generates openapi.d.ts from the OpenAPI description.
 
-import type { LeftOut } from '../screens/left-out'
 import type { components } from './openapi'
 
 export type Schemas = components['schemas']
@@ -23,9 +22,13 @@ export type Evaluation = Schemas['Evaluation']
 export type Firing = Schemas['FiringView']
 export type Gate = Schemas['GateResult']
 export type GroupMeasures = Schemas['GroupMeasures']
+export type Job = Filled<Schemas['JobView'], 'result'>
+export type JobResult = Schemas['JobResult']
+export type LeftOut = Schemas['LeftOut']
 export type LiveReport = Filled<Schemas['LiveReport'], 'days'>
 export type LiveStats = Schemas['LiveStats']
 export type MachineUse = Schemas['MachineUse']
+export type MasteryResult = Schemas['MasteryResult']
 export type Measures = Schemas['Measures']
 export type Model = Schemas['Model']
 export type ModelChange = Schemas['ModelChange']
@@ -64,52 +67,9 @@ export type LiveMeasures = Pick<LiveReport, 'answers' | 'right' | 'auc' | 'calib
 export type Status = 'pending' | 'running' | 'done' | 'failed' | 'stopped'
 export type Role = 'admin' | 'operator' | 'viewer' | 'teacher' | 'app' | 'node'
 export type Value = string | number | boolean | null | Value[] | { [key: string]: Value }
-export type Job = Omit<Schemas['JobView'], 'result'> & { result: JobResult }
 type ComparedSetting = { key: string; values: Value[]; incidental?: boolean }
 export type Comparison = {
   runs: ComparedRun[]
   settings: ComparedSetting[]
   effective_settings?: ComparedSetting[]
-}
-
-export interface MasteryResult {
-  right: number // the target
-  from: number[] | null // the thresholds; 0 means none
-  test_students: number
-  test_answers: number
-  test_correct: number
-  warning?: string
-}
-
-export interface JobResult {
-  kind?: string
-  test?: Measures
-  test_by_skill?: Measures
-  student_groups?: StudentGroup[]
-  baselines?: { logistic?: Measures; starter?: Measures; skill_mean?: Measures }
-  dataset?: {
-    events: number
-    answers?: number
-    students: number
-    skills: number
-    left_out?: LeftOut[]
-    warnings?: string[]
-  }
-  features?: { id: string; students: number; skills: number; items: number }
-  evaluation?: Evaluation
-  mastered?: MasteryResult
-  warnings?: string[] // from the test and scoring stages
-  changed_settings?: string[] // only if the model is no better than the logistic regression
-  model?: string
-  version?: number
-  promoted?: boolean // absent if the job did not request a promotion
-  why?: string
-  skipped?: string // why a pipeline trained no model
-  starter?: { model: string; version: number } // the starter version that was in production before the training
-  tune?: { best: Record<string, Value> | null; value: number; best_trial: number }
-  cross?: { auc: number[] | null; mean: number; spread: number; skipped_folds?: number[] }
-  answers_per_second?: number
-  epochs?: number
-  best_epoch?: number
-  weights_sha256?: string
 }

@@ -2,14 +2,6 @@ import { plural } from '../lib/format'
 import { Clamp, Name } from '../ui/clamp'
 import { Table } from '../ui/table'
 
-// LeftOut counts the input that was excluded from training for one reason.
-export interface LeftOut {
-  count: number
-  what: string // row, event or file
-  reason: string
-  at?: string // the location of the first example
-}
-
 const columns = [
   { head: 'Reason', main: true, cell: (l: LeftOut) => <Clamp>{l.reason}</Clamp> },
   { head: 'Excluded', num: true, cell: (l: LeftOut) => plural(l.count, l.what) },
