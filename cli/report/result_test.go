@@ -20,11 +20,12 @@ func TestGainsOf_LeadsWithLogisticRegression(t *testing.T) {
 
 func TestBetterHint_NamesTheKnownCauseFirst(t *testing.T) {
 	t.Parallel()
-	for want, r := range map[string]Result{
-		"the job file changes train.lr: 0.25;": {Kind: "rekt", Test: &wire.Measures{Answers: 900}, Changed: []string{"train.lr: 0.25"}},
+	for want, summary := range map[string]wire.ResultSummary{
+		"the job file changes train.lr: 0.25;": {Kind: "rekt", Test: &wire.Measures{Answers: 900}, ChangedSettings: []string{"train.lr: 0.25"}},
 		"the test set is too small":            {Kind: "rekt", Test: &wire.Measures{Answers: 9}},
 		"there may be too few answers":         {Kind: "rekt", Test: &wire.Measures{Answers: 900}},
 	} {
+		r := Result{JobResult: wire.JobResult{ResultSummary: summary}}
 		if got := improvementHint(r); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want the prefix %q", got, want)
 		}

@@ -73,15 +73,9 @@ func RedactResult(r *mask.Redactor, result json.RawMessage) json.RawMessage {
 
 // namedParts holds the fields of a result's "dataset" object that contain file names.
 type namedParts struct {
-	LeftOut []wire.LeftOut `json:"left_out"`
-	ReadAs  []string       `json:"read_as"`
-	Dropped []droppedRows  `json:"dropped"`
-}
-
-type droppedRows struct {
-	Reason string `json:"reason"`
-	Rows   int64  `json:"rows"`
-	At     string `json:"at,omitempty"`
+	LeftOut []wire.LeftOut     `json:"left_out"`
+	ReadAs  []string           `json:"read_as"`
+	Dropped []wire.DroppedRows `json:"dropped"`
 }
 
 // editResult applies editPlace and editForm to the parts of a result that contain file names.
@@ -94,7 +88,7 @@ func editResult(result json.RawMessage, editPlace func(wire.LeftOut) wire.LeftOu
 	changed := slices.Contains([]bool{
 		editList(dataset, "left_out", parts.LeftOut, editPlace),
 		editList(dataset, "read_as", parts.ReadAs, editForm),
-		editList(dataset, "dropped", parts.Dropped, func(d droppedRows) droppedRows {
+		editList(dataset, "dropped", parts.Dropped, func(d wire.DroppedRows) wire.DroppedRows {
 			d.At = editPlace(wire.LeftOut{Reason: d.Reason, At: d.At}).At
 			return d
 		}),

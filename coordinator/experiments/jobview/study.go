@@ -105,8 +105,7 @@ func nodesOf(tasks []*wire.Task) (nodes []string) {
 // that has not failed.
 func markBestTrial(view *wire.StudyView, trials []wire.TrialView, result json.RawMessage) {
 	best := bestTrialSoFar(trials)
-	var study struct{ Tune *wire.Tuned }
-	if json.Unmarshal(result, &study) == nil && study.Tune != nil {
+	if study := wire.DecodeResult(result); study.Tune != nil {
 		view.Importance = study.Tune.Importance
 		chosen := slices.IndexFunc(trials, func(t wire.TrialView) bool { return t.Number == study.Tune.Number })
 		if chosen >= 0 {

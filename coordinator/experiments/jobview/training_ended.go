@@ -8,13 +8,6 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// trainingSummary is the part of a train stage's result that a job's view repeats.
-type trainingSummary struct {
-	Epochs int           `json:"epochs"`
-	Valid  wire.Measures `json:"valid"` // of the best epoch
-	Rate   float64       `json:"answers_per_second"`
-}
-
 // fillEndedTraining takes a job's epoch and validation AUC from the replicated state, once its training has ended. The tasks'
 // last progress reports may disagree with each other, and a new leader does not have them. A job that has skipped its training
 // gets neither.
@@ -29,7 +22,9 @@ func fillEndedTraining(v *state.View, view *wire.JobView) {
 	}
 	view.Epoch = summary.Epochs
 	view.Epochs = summary.Epochs
-	view.ValidAUC = summary.Valid.AUC
+	if summary.Valid != nil {
+		view.ValidAUC = summary.Valid.AUC
+	}
 	if summary.Rate > 0 {
 		view.Rate = summary.Rate
 	}
@@ -41,14 +36,15 @@ func fillEndedTraining(v *state.View, view *wire.JobView) {
 
 // summarizeTraining returns the result of an ended train stage. For a stage that failed or was stopped, it summarizes the
 // completed epochs.
-func summarizeTraining(v *state.View, s *wire.Stage) (summary trainingSummary) {
-	if json.Unmarshal(s.Result, &summary) == nil && summary.Epochs > 0 {
+func summarizeTraining(v *state.View, s *wire.Stage) wire.JobResult {
+	summary := wire.SplitResult(s.Result).Only("epochs", "valid", "answers_per_second").Decode()
+	if summary.Epochs > 0 {
 		return summary
 	}
 	epochs := v.Epochs(nil, s)
 	summary.Epochs = len(epochs)
 	if best := wire.BestEpoch(epochs); best != nil {
-		summary.Valid.AUC = best.ValidAUC
+		summary.Valid = &wire.Measures{AUC: best.ValidAUC}
 	}
 	return summary
 }

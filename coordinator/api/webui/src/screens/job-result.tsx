@@ -8,7 +8,7 @@ import { link } from '../lib/route'
 import { save } from '../lib/save'
 import { useMay } from '../lib/session'
 import { namerOf } from '../lib/skill-names'
-import type { EvaluationReport, Job, JobResult } from '../lib/types'
+import type { EvaluationReport, Job, JobResult, Value } from '../lib/types'
 import { Act } from '../ui/act'
 import { Scroll } from '../ui/scroll'
 import { Table } from '../ui/table'
@@ -63,7 +63,7 @@ function Facts({ of: r }: { of: JobResult }) {
     'Hyperparameter search':
       tune?.best &&
       `trial ${tune.best_trial} is the best, validation AUC ${decimal(tune.value)}: ${Object.entries(
-        tune.best,
+        tune.best as Record<string, Value>,
       )
         .map(([key, value]) => `${key}=${settingLabel(value)}`)
         .join(' ')}`,

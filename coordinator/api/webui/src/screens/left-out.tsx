@@ -1,4 +1,5 @@
 import { plural } from '../lib/format'
+import type { LeftOut } from '../lib/types'
 import { Clamp, Name } from '../ui/clamp'
 import { Table } from '../ui/table'
 
