@@ -69,7 +69,7 @@ func findModelDir(v *state.View, path string) (version *wire.ModelVersion, rest 
 		return nil, ""
 	}
 	if j, ok := v.Job(nil, parts[1]); ok {
-		result := decodeResult(jobview.Of(v, nil, j, 0).Result)
+		result := jobview.Of(v, nil, j, 0).Result.Summary()
 		version, _ = v.Version(nil, result.Model, result.Version)
 	}
 	return version, strings.Join(parts[4:], "/")
