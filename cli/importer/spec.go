@@ -18,6 +18,7 @@ import (
 	"cohort/cli/session"
 	"cohort/cli/upload"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/jobfile/preflight"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
 )
@@ -38,7 +39,7 @@ func ImportSpec(p *session.Session, c *cli.Context, path string) (spec jobfile.S
 	if spec.Name == "" {
 		spec.Name = NameOf(path)
 		if upload.IsNamedAfterStudent(c.Context, spec.Data.Events, spec.Data) {
-			spec.Name = upload.NeutralName
+			spec.Name = preflight.NeutralName
 		}
 	}
 	spec.Mask.Key = c.String("mask-key")

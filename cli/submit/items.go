@@ -8,10 +8,7 @@ import (
 	"cohort/cli/jobtext"
 	"cohort/cli/upload"
 	"cohort/coordinator/jobfile"
-	"cohort/dataplane"
-	"cohort/dataplane/mask"
-	"cohort/dataplane/table"
-	"cohort/dataplane/table/schema"
+	"cohort/coordinator/jobfile/preflight"
 )
 
 // Parse parses the job file with the given --set overrides. If the file names no item column and its local log lacks
@@ -33,8 +30,7 @@ func lacksItemColumn(ctx context.Context, data jobfile.DataSpec, dir string) boo
 	if err != nil || data.Events == "" {
 		return false
 	}
-	input, ok := errors.AsType[*dataplane.InputError](CheckLocalLog(ctx, path, data))
-	return ok && schema.IsMissingItem(input)
+	return preflight.LacksItemColumn(CheckLocalLog(ctx, path, data))
 }
 
 // CheckLocalLog returns an error if the first rows of a file or directory cannot be read with the given data section.
@@ -46,8 +42,5 @@ func CheckLocalLog(ctx context.Context, path string, data jobfile.DataSpec) erro
 	if err != nil {
 		return err
 	}
-	m := table.NewMapper(data.Columns, mask.New(nil), table.Bounds{})
-	m.Encoding = data.Encoding
-	m.Sequences = data.Layout == jobfile.Sequences
-	return table.Check(ctx, log, m, 1)
+	return preflight.Check(ctx, log, data)
 }

@@ -12,6 +12,7 @@ import (
 	"cohort/cli/jobtext"
 	"cohort/cli/session"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/jobfile/preflight"
 )
 
 // JobFileHelp is the help text about a command's FILE argument.
@@ -64,7 +65,7 @@ func ReadSpec(p *session.Session, c *cli.Context) (spec jobfile.Spec, dir string
 func ParseJob(ctx context.Context, p *session.Session, f JobText) (jobfile.Spec, error) {
 	spec, dropped, err := f.Parse(ctx, f.Set)
 	if dropped {
-		p.Inform("data.columns.item is not set and the log has no default item column: the model reads skills only")
+		p.Inform("%s", preflight.NoItemNote)
 	}
 	if err == nil {
 		PrintWarnings(p, jobfile.Warnings(f.text, time.Now(), f.Set...))

@@ -9,6 +9,7 @@ import (
 	"cohort/cli/submit"
 	"cohort/cli/upload"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/jobfile/preflight"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
@@ -74,5 +75,5 @@ func checkFiles(ctx context.Context, spec *jobfile.Spec, dir string) error {
 			return err
 		}
 	}
-	return table.Check(ctx, decode.LocalFile(events), m, upload.CheckRows)
+	return table.Check(ctx, decode.LocalFile(events), m, preflight.CheckRows)
 }

@@ -26,7 +26,7 @@ class JobFileTest(unittest.TestCase):
     def test_none_removes_a_key_and_creates_no_section(self) -> None:
         job = {"name": "n", "deploy": {"replicas": 2}, "train": {"epochs": 3, "seed": 1}, "schedule": "@daily"}
         settings = {"deploy": None, "train": {"epochs": None}, "tune": {"trials": None}, "schedule": {"zone": None}}
-        got = yaml.safe_load(resolve_files(job, settings, self.upload))
+        got = yaml.safe_load(resolve_files(job, settings, self.upload).text)
         self.assertEqual(got, {"name": "n", "train": {"seed": 1}, "schedule": "@daily"})
 
     def test_files_are_uploaded_and_all_else_stays_as_it_is_written(self) -> None:
@@ -37,7 +37,7 @@ class JobFileTest(unittest.TestCase):
             "name: 012   # a comment\ndata:\n  events: log.csv\n  lookup: {file: items.csv, on: yes, take: [tags]}\n"
             "stages:\n- {name: a, exec: {inputs: [{name: x, from: a/out}, {name: y, from: log.csv}]}}\n"
         )
-        text = resolve_files(job, {"train": {"epochs": 3}}, self.upload)
+        text = resolve_files(job, {"train": {"epochs": 3}}, self.upload).text
         self.assertEqual(self.uploaded, [b"a,b\n", b"c\n", b"a,b\n"])
         self.assertIn("name: 012\n", text)
         self.assertIn("on: yes", text)
@@ -52,7 +52,7 @@ class JobFileTest(unittest.TestCase):
         (self.folder / "net.py").write_text("x\n")
         sources = {"lib": self.folder, "lib.zip": self.folder, "net.py": self.folder / "net.py"}
         inputs = [{"name": name, "from": str(path)} for name, path in sources.items()]
-        got = yaml.safe_load(resolve_files({"stages": [{"exec": {"inputs": inputs}}]}, {}, self.upload))
+        got = yaml.safe_load(resolve_files({"stages": [{"exec": {"inputs": inputs}}]}, {}, self.upload).text)
         self.assertEqual([i.get("directory") for i in got["stages"][0]["exec"]["inputs"]], [True, None, None])
 
     def test_a_file_that_is_missing_is_named_with_its_key(self) -> None:

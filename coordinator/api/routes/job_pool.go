@@ -17,7 +17,7 @@ func (a *api) poolOf(spec jobfile.Spec) string {
 }
 
 // submissionWarning returns the value of wire.SubmitReply.Warning for a job file.
-func (a *api) submissionWarning(s expand.Submission) string {
-	warnings := []string{a.State.Read().PoolWarning(a.poolOf(s.Spec)), s.MaskWarning()}
+func (a *api) submissionWarning(s expand.Submission, ofFile ...string) string {
+	warnings := slices.Concat(ofFile, []string{a.State.Read().PoolWarning(a.poolOf(s.Spec)), s.MaskWarning()})
 	return strings.Join(slices.DeleteFunc(warnings, func(warning string) bool { return warning == "" }), "; ")
 }

@@ -1,8 +1,7 @@
-package upload
+package preflight
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -13,7 +12,7 @@ import (
 	"cohort/dataplane/table/listing"
 )
 
-// CheckRows is the number of rows that the client reads to check a local event log, as in "job validate".
+// CheckRows is the number of rows that are read to check an event log, as in "job validate".
 const CheckRows = 1000
 
 // NeutralName replaces the name of a log file that is named after a student. An upload's name becomes part of the job
@@ -37,9 +36,9 @@ func (studentIDs) FindMasked(string, string) string { return "" }
 
 // IsNamedAfterStudent reports whether a log's file name contains a student ID. That is the case if the column mapping
 // takes the ID from the file name, or if the name contains an ID from the log's first rows.
-func IsNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec) bool {
-	name := filepath.Base(path)
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || !listing.IsLog(name) || strings.EqualFold(filepath.Ext(name), ".zip") {
+func IsNamedAfterStudent(ctx context.Context, log decode.File, data jobfile.DataSpec) bool {
+	name := log.Name
+	if !listing.IsLog(name) || strings.EqualFold(filepath.Ext(name), ".zip") {
 		return false // only a plain log file can be packed under a neutral name
 	}
 	if strings.Contains(data.Columns.Student, "$file") {
@@ -48,9 +47,6 @@ func IsNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec
 	ids := studentIDs{}
 	masker := mask.New(nil)
 	masker.Forgotten = ids
-	m := table.NewMapper(data.Columns, masker, table.Bounds{})
-	m.Encoding = data.Encoding
-	m.Sequences = data.Layout == jobfile.Sequences
-	_ = table.Check(ctx, decode.LocalFile(path), m, CheckRows) // the job reports what is wrong with the file
+	_ = table.Check(ctx, log, newMapper(data, masker), CheckRows) // the job reports what is wrong with the file
 	return mask.NewRedactor(func(id string) bool { return ids[id] && (len(ids) == 1 || len(id) >= minDistinctiveIDLength) }).Name(name) != name
 }

@@ -1,0 +1,34 @@
+package preflight
+
+import (
+	"archive/zip"
+	"compress/flate"
+	"context"
+	"errors"
+	"io"
+
+	"cohort/dataplane/lake"
+	"cohort/dataplane/table/decode"
+)
+
+// WriteArchive writes a zip archive of the files that fill adds. The same files always produce the same bytes.
+func WriteArchive(to io.Writer, fill func(*zip.Writer) error) error {
+	w := zip.NewWriter(to)
+	w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) { return flate.NewWriter(out, flate.BestSpeed) })
+	return errors.Join(fill(w), w.Close())
+}
+
+// AddFile adds a file to an archive, without a modification time.
+func AddFile(ctx context.Context, w *zip.Writer, f decode.File) error {
+	in, err := f.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer in.Close() //nolint:errcheck // read only
+	out, err := w.CreateHeader(&zip.FileHeader{Name: f.Name, Method: zip.Deflate})
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, lake.ContextReader(ctx, in))
+	return err
+}
