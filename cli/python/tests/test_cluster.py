@@ -89,7 +89,7 @@ class ClusterTest(unittest.TestCase):
         untimed = self.answers.drop(columns="order_id")
         with self.assertWarnsRegex(UserWarning, "the column time is ignored"):
             p = self.model.predict(untimed.assign(order_id="soon"))
-        pd.testing.assert_frame_equal(p, self.model.predict(untimed))
+        pd.testing.assert_frame_equal(p, self.model.predict(untimed, without=["time"]))
 
     def test_a_job_has_frames_of_epochs_results_and_predictions(self) -> None:
         epochs = list(self.model.metrics()["epoch"])

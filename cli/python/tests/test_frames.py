@@ -44,6 +44,12 @@ class FramesTest(unittest.TestCase):
             ],
         )
 
+    def test_forms_of_one_id_are_one_student(self) -> None:
+        frame = pd.DataFrame({"who": [5, "5", "5.0", "05"], "what": 1, "right": 1, "when": 0})
+        [(students, sent)] = split_by_student(frame, COLUMNS)
+        self.assertEqual(students, [5, "05"])
+        self.assertEqual([row[0] for row in sent["data"]], [5, 5, 5, "05"])
+
     def test_no_request_has_half_a_student(self) -> None:
         frame = pd.DataFrame({"who": [k % 12_000 for k in range(30_000)], "what": 1, "right": 1, "when": 0})
         students: list[int] = []

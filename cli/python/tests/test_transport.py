@@ -249,5 +249,5 @@ class TransportTest(unittest.TestCase):
         import numpy as np
 
         self.assertEqual(encode({"a": np.int64(3), "b": np.bool_(True)}), b'{"a": 3, "b": true}')
-        with self.assertRaisesRegex(TypeError, "set"):
-            encode({"a": {1}})
+        with self.assertRaisesRegex(TypeError, "type object"):
+            encode({"a": object()})

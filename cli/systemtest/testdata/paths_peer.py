@@ -74,4 +74,4 @@ with warnings.catch_warnings():
     warnings.simplefilter("error", UserWarning)
     paths["predict"] = table(model.predict(dated, at=day, zone=ZONE))
     paths["load_model"] = table(loaded.predict(dated.astype({"time": str}), params={"at": day, "zone": ZONE}))
-json.dump({"paths": paths, "untimed": table(model.predict(answers.drop(columns="time")))}, out)
+json.dump({"paths": paths, "untimed": table(model.predict(answers.drop(columns="time"), without=["time"]))}, out)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import functools
+import os
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
@@ -45,7 +46,17 @@ class AsyncClient:
     def __init__(self, addr: str | Client | None = None, *, token: str | None = None, ca: str | None = None) -> None:
         """Take the same arguments as ``Client``, or wrap an existing client."""
         self.client = addr if isinstance(addr, Client) else Client(addr, token=token, ca=ca)
-        self._threads = ThreadPoolExecutor(_THREADS, "cohort")
+        self._pools: dict[int, ThreadPoolExecutor] = {}  # by process ID, because threads do not survive a fork
+
+    def __reduce__(self) -> tuple[type[AsyncClient], tuple[Client]]:
+        """Pickle the client without its threads."""
+        return type(self), (self.client,)
+
+    @property
+    def _threads(self) -> ThreadPoolExecutor:
+        if os.getpid() not in self._pools:
+            self._pools[os.getpid()] = ThreadPoolExecutor(_THREADS, "cohort")
+        return self._pools[os.getpid()]
 
     async def __aenter__(self) -> AsyncClient:
         """Return the client, which is closed at the end of the block."""

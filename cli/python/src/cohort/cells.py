@@ -24,6 +24,9 @@ _TUTOR_OUTCOMES = {
     "HINT_LEVEL_CHANGE": None, "FREEBIE_JIT": None,
 }  # fmt: skip
 
+_RIGHT = re.compile("true|t|yes|y|correct|right|wahr|richtig|ja|vrai|oui|verdadero|sí|si|correcto")
+_WRONG = re.compile("false|f|no|n|incorrect|wrong|falsch|nein|faux|non|falso|incorrecto")
+
 _MICROSECONDS = {"s": "1e6", "ms": "1e3", "us": "1", "ns": "1e-3", "ticks": "0.1", "filetime": "0.1"}
 _EPOCHS = {"ticks": "0001-01-01", "filetime": "1601-01-01"}
 
@@ -119,6 +122,15 @@ def _unquote(text: str) -> str:
         return str(ast.literal_eval(text))
     except (SyntaxError, ValueError):
         return text[1:-1]
+
+
+def read_outcome(text: str) -> bool | None:
+    """Return whether a cell marks an answer as correct by the default rules, or None if it is not an outcome."""
+    word = normalize_name(text).lower()
+    if _RIGHT.fullmatch(word) or _WRONG.fullmatch(word):
+        return bool(_RIGHT.fullmatch(word))
+    grade = _read_grade(word, 0)
+    return grade if isinstance(grade, bool) else None
 
 
 def _read_grade(text: str, threshold: float) -> bool | str | None:

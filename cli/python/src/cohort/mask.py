@@ -10,12 +10,12 @@ import warnings
 from collections.abc import Iterable
 from pathlib import Path
 
-from cohort.names import EXACT_FLOATS, normalize_id, normalize_name, strip_space
+from cohort.names import find_lost_digits, normalize_id, normalize_name, strip_space
+from cohort.values import as_text
 
 _PUBLIC_KEY = b"cohort default mask key, version 1"
 
 _SHORTENED = re.compile(r"[0-9][.,][0-9]+E\+[0-9]{2,}|[0-9]E\+[0-9]{2}")
-_LONG_FLOAT = re.compile(r"-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}|-?[0-9]{16,}\.0+")
 
 # Go's NFC inserts a character into runs of more combining marks than this. Python's does not (UAX #15, section 13).
 _MAX_MARKS = 30
@@ -38,7 +38,7 @@ def mask_ids(ids: Iterable[object], key: str | bytes | None = None) -> list[str 
     known: dict[str, str | None] = {}
     masked = []
     for k, value in enumerate(ids.to_pylist() if hasattr(ids, "to_pylist") else ids):
-        text = _as_text(value)
+        text = as_text(value)
         if text not in known:
             if problem := _find_problem(normalize_name(text)):
                 raise ValueError(f"ids[{k}] cannot be masked: {problem}")
@@ -48,22 +48,12 @@ def mask_ids(ids: Iterable[object], key: str | bytes | None = None) -> list[str 
     return masked
 
 
-def _as_text(value: object) -> str:
-    """Return a value as it appears in the CSV file that training reads."""
-    if isinstance(value, str):
-        return value
-    if isinstance(value, bytes):
-        return value.decode()
-    text = str(value)
-    return "" if text in ("None", "nan", "NaN", "<NA>", "NaT") else text
-
-
 def _find_problem(name: str) -> str | None:
     """Return why an ID cannot be masked, or None."""
     if _SHORTENED.fullmatch(name):
         return "a spreadsheet has shortened the number to a form such as 1.23E+15: save the column as text"
-    if _LONG_FLOAT.fullmatch(name) and EXACT_FLOATS <= abs(float(name)) < float("inf"):
-        return "the number is a float that has lost its last digits: read the column as text or as integers"
+    if problem := find_lost_digits(name):
+        return problem
     if name.isascii():
         return None
     marks = "".join("m" if unicodedata.combining(c) else " " for c in unicodedata.normalize("NFKD", name))

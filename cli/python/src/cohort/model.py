@@ -6,10 +6,11 @@ from typing import TYPE_CHECKING, Any
 
 from cohort.answers import read_answers
 from cohort.errors import Conflict, NotFound
-from cohort.frames import FIELDS, TIME_FIELDS, check_frame
+from cohort.frames import FIELDS, TIME_FIELDS, check_frame, select_column
+from cohort.tables import import_pandas
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Container, Mapping, Sequence
     from datetime import date
     from os import PathLike
 
@@ -17,6 +18,8 @@ if TYPE_CHECKING:
 
     from cohort.client import Client
     from cohort.tables import Table
+
+_INPUTS = ("time", "item")  # the optional columns that predict() requires if training had them
 
 
 class Model:
@@ -47,6 +50,7 @@ class Model:
         *,
         at: date | str | None = None,
         zone: str | None = None,
+        without: Sequence[str] = (),
     ) -> DataFrame:
         """Return the probability that each student answers the next question on each skill correctly.
 
@@ -57,13 +61,24 @@ class Model:
         at is the date of the next question; the default is immediately after each student's last answer. zone is the
         time zone of at and of times without an offset; the default is the time_zone of the training data, or else UTC.
 
+        data needs the time and item columns of the training data, because they affect the predictions. To predict
+        without them, pass ``without=["time"]``, ``["item"]`` or both.
+
         The predictions always come from this version. If the version has no replica, the method raises Conflict. If
         the version is deleted or the model is not deployed, it raises NotFound.
         """
         frame, zone = check_frame(data), zone or self._columns.get("time_zone")
+        if not set(without) <= set(_INPUTS):
+            raise ValueError(f'without={without!r} is invalid: pass a list with "time", "item" or both')
         if self._data.get("layout"):  # the training data had a row per student, so frame has other columns
-            return self._predict(frame, skills, at, zone, self._plain_columns(frame))
-        answers, students = read_answers(frame, self._columns, self._data.get("multi_skill", "combine"))
+            found = self.client._find_answer_columns(frame, self._plain_columns(frame))
+            self._check_inputs(frame, found, without)
+            kept = {field: name for field, name in found.items() if field not in without}
+            renamed = import_pandas().DataFrame({field: select_column(frame, name) for field, name in kept.items()})
+            return self._predict(renamed, skills, at, zone, {field: field for field in kept})
+        trained = {key: value for key, value in self._columns.items() if key not in without}
+        answers, students = read_answers(frame, trained, self._data.get("multi_skill", "combine"))
+        self._check_inputs(frame, set(answers.columns), without)
         columns = {name: name for name in answers.columns}
         p = self._predict(answers, skills, at, zone, columns)
         return p.rename(index=students)
@@ -116,6 +131,17 @@ class Model:
     @property
     def _reference(self) -> str:
         return f"{self.name}@{self.version}"
+
+    def _check_inputs(self, frame: DataFrame, found: Container[str], without: Sequence[str]) -> None:
+        """Raise ValueError if training had a time or item column, and the caller neither passes nor waives it."""
+        for field in _INPUTS:
+            column = self._columns.get(field)
+            is_in_table = column and (self._data.get("layout") or not str(column).startswith("$"))
+            if is_in_table and field not in found and field not in without:
+                raise ValueError(
+                    f"data lacks the {field} column {column!r} that {self._reference} was trained with: add it, or "
+                    f'pass without=["{field}"]; the columns are {", ".join(map(str, frame.columns))}'
+                )
 
     def _predict(
         self,

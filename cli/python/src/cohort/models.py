@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any, cast
 from cohort.errors import NotFound
 from cohort.frames import FIELDS, TIME_FIELDS, check_frame, new_frame, split_by_student
 from cohort.jobfile import section_of
-from cohort.students import date_as_sent
 from cohort.transport import Transport, escape
 from cohort.types import LiveItem, LiveReport, RegisteredModel
+from cohort.values import as_date_text, as_names
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -66,15 +66,11 @@ class Models:
         replica. The default is the cluster's default model.
         """
         data = check_frame(data)
-        found = self._recognize_columns(data, columns or {}, needed=("student", "skill", "correct"))
-        if found.get("layout"):
-            raise ValueError("data has one row per student: use DataFrame.melt to convert it to one row per answer")
-        names = {field: column for column, field in _USUAL_NAMES.items() if column in data.columns}
-        names |= {field: found["columns"][field] for field in (*FIELDS, *TIME_FIELDS) if found["columns"].get(field)}
-        given = {"output": "named", "at": date_as_sent(at), "zone": zone}
+        names = self._find_answer_columns(data, columns or {})
+        given = {"output": "named", "at": as_date_text(at), "zone": zone}
         params: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
         if skills is not None:
-            params["skills"] = [str(s) for s in skills]
+            params["skills"] = as_names(skills, "skills")
         rows: list[dict[str, object]] = []
         for students, frame in split_by_student(data, names):
             body = {"dataframe_split": frame, "params": params}
@@ -83,6 +79,15 @@ class Models:
                 warnings.warn(warning, stacklevel=2)
             rows += [{"student": s, **p} for s, p in zip(students, answer["predictions"], strict=True)]
         return new_frame(rows).set_index("student")
+
+    def _find_answer_columns(self, data: DataFrame, named: Mapping[str, str]) -> dict[str, str]:
+        """Return the column of each field that a prediction reads."""
+        found = self._recognize_columns(data, named, needed=("student", "skill", "correct"))
+        if found.get("layout"):
+            raise ValueError("data has one row per student: use DataFrame.melt to convert it to one row per answer")
+        names = {field: column for column, field in _USUAL_NAMES.items() if column in data.columns}
+        known = found["columns"]
+        return names | {field: known[field] for field in (*FIELDS, *TIME_FIELDS) if known.get(field)}
 
     def _serving_versions(self, model: str) -> list[int]:
         """Return the versions of a model that receive traffic."""

@@ -41,6 +41,7 @@ FFC2-FFC7 FFCA-FFCF FFD2-FFD7 FFDA-FFDC 10140-1018E 101A0 10780-10785 10787-107B
 _PLAIN = re.compile(r"[!-~]*")
 _WHOLE_NUMBER = re.compile(r"(0|-?[1-9][0-9]*)(?:\.0+)?")
 _EXPONENT = re.compile(r"[0-9](\.[0-9]+)?e\+[0-9]{2}|[0-9]\.[0-9]+E[0-9]{1,2}")  # as R and Java write numbers
+_LONG_FLOAT = re.compile(r"-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}|-?[0-9]{16,}\.0+")
 
 # Floats represent all integers below this value exactly. From here on, several integers map to the same float.
 EXACT_FLOATS = 1 << 53
@@ -66,6 +67,13 @@ def normalize_id(text: str) -> str:
         return str(int(number))
     text = normalize_name(text)  # an import also normalizes twice
     return whole_number(text) or text
+
+
+def find_lost_digits(text: str) -> str | None:
+    """Return an explanation if an ID is a float that is too large to be exact."""
+    if _LONG_FLOAT.fullmatch(text) and EXACT_FLOATS <= abs(float(text)) < float("inf"):
+        return "the number is a float that has lost its last digits: read the column as text or as integers"
+    return None
 
 
 def whole_number(text: str) -> str | None:

@@ -17,6 +17,7 @@ from cohort.jobfile import section_of
 from cohort.jobs import Jobs
 from cohort.models import Models
 from cohort.transport import escape
+from cohort.values import as_date_text, plain
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -131,7 +132,7 @@ def _moment(at: date | str | None, zone: str | None) -> str:
         local = ZoneInfo(zone) if zone else timezone.utc
     except (ZoneInfoNotFoundError, ValueError):
         raise ValueError(f"zone={zone!r} is not a time zone such as Europe/Berlin") from None
-    text = at.isoformat() if isinstance(at, date) else at
+    at, text = plain(at), as_date_text(at)
     if text is None or text == datetime.now(local).date().isoformat():
         return "run"
     try:
