@@ -44,7 +44,7 @@ func workOfLSTMProduct(hidden int) int64 { return 4 * int64(hidden) * int64(hidd
 
 func checkDKT(report Report, s *ModelSpec) {
 	if s.Engine != "" {
-		report.oneOf("model.engine", s.Engine, "kernels", "graph")
+		report.oneOf("model.engine", s.Engine, engineKernels, "graph")
 	}
 	report.oneOf("model.cell", s.Cell, "lstm", "gru", "rnn")
 	switch {

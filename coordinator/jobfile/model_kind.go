@@ -112,7 +112,7 @@ func (m ModelSpec) AnswersPerWindow(window int) int {
 
 // UsesGPU reports whether a GPU can train the model.
 func (m ModelSpec) UsesGPU() bool {
-	return !m.Describe().CPUOnly && (m.Engine == "" || m.Engine == "kernels")
+	return !m.Describe().CPUOnly && (m.Engine == "" || m.Engine == engineKernels)
 }
 
 // GPUNeed returns the percentage of a GPU that each training worker requests, and whether the worker may fall back to

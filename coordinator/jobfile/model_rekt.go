@@ -38,7 +38,7 @@ func checkReKT(report Report, m *ModelSpec) {
 		{"model.cell", m.Cell != ""},
 		{"model.embed", m.Embed != 0},
 		{"model.layers", m.Layers != 0},
-		{"model.engine", m.Engine != "" && m.Engine != "kernels"},
+		{"model.engine", m.Engine != "" && m.Engine != engineKernels},
 		{"model.inputs", len(m.Inputs) > 0},
 	} {
 		if f.set {

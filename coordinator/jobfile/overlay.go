@@ -25,7 +25,7 @@ const BatchScalingPath = "train.batch_scaling"
 // space lists.
 func TunableValues(m ModelSpec, t TrainSpec) map[string]json.RawMessage {
 	s := Spec{Model: m, Train: t}
-	s.Model.Engine = cmp.Or(m.Engine, "kernels")
+	s.Model.Engine = cmp.Or(m.Engine, engineKernels)
 	values := map[string]json.RawMessage{}
 	for _, path := range Tunable() {
 		values[path], _ = json.Marshal(valueAt(s, path).Interface()) // scalars can always be encoded

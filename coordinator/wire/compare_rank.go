@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Rank sorts the runs of a comparison, best first. Runs that have produced a model come before the others, and each
-// group is ordered by validation AUC. The sort is stable.
+// Rank sorts the runs of a comparison. Runs that have produced a model come before the others, and each
+// group is ordered by descending validation AUC. The sort is stable.
 func (c *Comparison) Rank() {
 	order := make([]int, len(c.Runs))
 	for k := range order {
@@ -24,6 +24,9 @@ func (c *Comparison) Rank() {
 		c.Effective[k].Values = inOrder(c.Effective[k].Values, order)
 	}
 }
+
+// HasModel reports whether the run has finished training a model, even if the model failed a gate.
+func (r *ComparedRun) HasModel() bool { return r.Best != nil && r.finishedRank() > 0 }
 
 // finishedRank returns 1 if the run is done or has a tested model, even one that failed a gate. It returns 0 for an unfinished
 // run, and -1 for a run that has skipped its training.

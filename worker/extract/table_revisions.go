@@ -1,11 +1,9 @@
 package extract
 
 import (
-	"cmp"
 	"fmt"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/source/postgres"
 	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
@@ -21,7 +19,7 @@ func warnOfTableRevisions(c *config, carried carriedOver) []string {
 		return []string{fmt.Sprintf("updated rows have replaced %d stored answers. data.columns.updated: %s chooses only among the table's "+
 			"current rows. To keep first tries, read a table that has a row for each try", changed, settings.FirstRecord)}
 	}
-	key := cmp.Or(c.source.Postgres.Key, postgres.DefaultKey)
+	key := c.source.Postgres.Filled().Key
 	hasOneRowPerID := detect.ContainsColumn(schema.OperandNames(columns.ID), key)
 	if !hasRevisions(columns) || hasOneRowPerID {
 		return nil

@@ -4,13 +4,12 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 
 	"cohort/coordinator/wire"
 )
 
-// MarkIncidental marks each differing setting that no run has chosen with any effect.
-func MarkIncidental(different []wire.ComparedSetting, runs []Settings) {
+// markIncidental marks each differing setting that no run has chosen with any effect.
+func markIncidental(different []wire.ComparedSetting, runs []Settings) {
 	chosen := map[string]bool{}
 	for _, run := range runs {
 		for _, key := range run.chosenKeys() {
@@ -20,6 +19,11 @@ func MarkIncidental(different []wire.ComparedSetting, runs []Settings) {
 	values := map[string][]any{}
 	for _, s := range different {
 		values[s.Key] = s.Values
+	}
+	// A run may choose the number of epochs that another run has set. Only train.length then tells the runs apart.
+	choosesLength := slices.ContainsFunc(runs, func(s Settings) bool { return s.used.Train.ChoosesLength() })
+	if choosesLength && chosen["train.epochs"] && values["train.epochs"] == nil {
+		chosen["train.length"] = true
 	}
 	// An upload replaces a file's name with its hash, and stores the name under another key.
 	for hash, name := range map[string]string{"data.events": "data.events_name", "split.file": "split.file_name"} {
@@ -54,7 +58,7 @@ func (s Settings) chosenKeys() (keys []string) {
 	}
 	ineffective := s.submitted.IneffectiveKeys()
 	for key := range s.Effective {
-		containsKey := func(path string) bool { return strings.HasPrefix(key+".", path+".") }
+		containsKey := func(path string) bool { return isWithin(key, path) }
 		if !reflect.DeepEqual(own[key], defaults[key]) && !slices.ContainsFunc(ineffective, containsKey) {
 			keys = append(keys, key)
 		}

@@ -20,7 +20,7 @@ func settingsOfSubmitted(t *testing.T, text string) Settings {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return SettingsOf(&wire.Job{Spec: stored}, nil)
+	return SettingsOf(&wire.Job{Spec: stored}, wire.JobResult{})
 }
 
 func TestChosenKeys_OmitDerivedAndIneffectiveKeys(t *testing.T) {
@@ -55,7 +55,7 @@ func TestChosenKeys_OmitDerivedAndIneffectiveKeys(t *testing.T) {
 }
 
 func TestMarkIncidental_ShowsHashesOnlyIfNamesAreAmbiguous(t *testing.T) {
-	run := SettingsOf(&wire.Job{Spec: "name: a\ndata: {events: e.csv, events_name: a.csv}"}, nil)
+	run := SettingsOf(&wire.Job{Spec: "name: a\ndata: {events: e.csv, events_name: a.csv}"}, wire.JobResult{})
 	for _, c := range []struct {
 		names, hashes []any
 		want          string
@@ -67,7 +67,7 @@ func TestMarkIncidental_ShowsHashesOnlyIfNamesAreAmbiguous(t *testing.T) {
 		{names: []any{"a", "b", "a"}, hashes: []any{"1", "2", "3"}, want: "data.events data.events_name"},
 	} {
 		different := []wire.ComparedSetting{{Key: "data.events", Values: c.hashes}, {Key: "data.events_name", Values: c.names}}
-		MarkIncidental(different, []Settings{run, {}})
+		markIncidental(different, []Settings{run, {}})
 		var shown []string
 		for _, s := range different {
 			if s.Values != nil && !s.Incidental {
@@ -77,5 +77,14 @@ func TestMarkIncidental_ShowsHashesOnlyIfNamesAreAmbiguous(t *testing.T) {
 		if got := strings.Join(shown, " "); got != c.want {
 			t.Errorf("names %v, hashes %v: shown = %q, want %q", c.names, c.hashes, got, c.want)
 		}
+	}
+}
+
+func TestMarkIncidental_ShowsTheLengthIfTheEpochsAreEqual(t *testing.T) {
+	const rekt = "model: {kind: rekt}\n"
+	different := []wire.ComparedSetting{{Key: "train.length", Values: []any{jobfile.LengthScaled, jobfile.LengthFixed}}}
+	markIncidental(different, []Settings{settingsOfSubmitted(t, rekt), settingsOfSubmitted(t, rekt+"train: {epochs: 6}")})
+	if different[0].Incidental {
+		t.Error("train.length is incidental, want it to be shown")
 	}
 }

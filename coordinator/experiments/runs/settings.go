@@ -14,11 +14,12 @@ type Settings struct {
 	// Effective has the values that the run used. It omits only the keys that do not apply to the job.
 	Effective map[string]any
 
+	used      jobfile.Spec // the job file, with the values that a search chose
 	submitted jobfile.Spec // the job file, without the values that a search chose
 }
 
 // SettingsOf returns a job's settings. Both maps are nil if this release cannot parse the job file.
-func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
+func SettingsOf(j *wire.Job, result wire.JobResult) Settings {
 	spec, err := jobfile.ParseStored("job file", j.Spec)
 	if err != nil {
 		return Settings{}
@@ -26,10 +27,7 @@ func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
 	spec.Name = "" // a run has a separate field for the name
 	spec.Pool = "" // it says only where the run took place
 	submitted := spec
-	var tuned struct {
-		Best map[string]json.RawMessage `json:"best"`
-	}
-	if json.Unmarshal(result["tune"], &tuned) == nil {
+	if tuned := result.Tune; tuned != nil {
 		if m, t, err := jobfile.Overlay(spec.Model, spec.Train, tuned.Best); err == nil {
 			spec.Model = m
 			spec.Train = t
@@ -44,5 +42,5 @@ func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
 			delete(stored, key)
 		}
 	}
-	return Settings{Stored: stored, Effective: effectiveSettings(spec, stored, result), submitted: submitted}
+	return Settings{Stored: stored, Effective: effectiveSettings(spec, result), used: spec, submitted: submitted}
 }

@@ -10,8 +10,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func settingsOfFile(text string, result map[string]json.RawMessage) Settings {
-	return SettingsOf(&wire.Job{Spec: "name: a\ndata: {events: e.csv}\n" + text}, result)
+func settingsOfFile(text string, result wire.RawResult) Settings {
+	return SettingsOf(&wire.Job{Spec: "name: a\ndata: {events: e.csv}\n" + text}, result.Decode())
 }
 
 func TestSettingsOf_ReportsEffectiveValues(t *testing.T) {
@@ -25,6 +25,10 @@ func TestSettingsOf_ReportsEffectiveValues(t *testing.T) {
 		{"", "train.lr", "0.001"},
 		{"model: {embed: direct}", "model.embed", "direct"},
 		{"split: {by: time, test: 7d}", "split.test", "7d"},
+		{"", "source.postgres.key", "<nil>"},
+		{"", "schedule.zone", "<nil>"},
+		{"pool: red", "pool", "<nil>"},
+		{"kind: pipeline\nschedule: {cron: '0 3 * * *'}", "schedule.zone", "UTC"},
 		{rekt, "model.layers", "<nil>"},
 		{rekt, "train.lr", "0.02"},
 		{rekt, "train.batch", Auto},
@@ -38,15 +42,11 @@ func TestSettingsOf_ReportsEffectiveValues(t *testing.T) {
 }
 
 func TestSettingsOf_EquatesWrittenAndOmittedDefaults(t *testing.T) {
-	written := settingsOfFile("model: {kind: dkt, engine: kernels}\nsplit: {by: student}\nfeatures: {recent: 10, gap: 30m}", nil)
+	written := settingsOfFile("model: {kind: dkt, engine: kernels}\nsplit: {by: student}\nfeatures: {recent: 10, gap: 30m}\n"+
+		"mask: {key: public}", nil)
 	omitted := settingsOfFile("", nil)
 	if diff := cmp.Diff(written.Effective, omitted.Effective); diff != "" {
 		t.Error(diff)
-	}
-	for key := range impliedDefaults() {
-		if omitted.Effective[key] == nil && settingsOfFile("model: {kind: rekt}", nil).Effective[key] == nil {
-			t.Errorf("impliedDefaults has the unknown key %s", key)
-		}
 	}
 }
 
@@ -55,5 +55,15 @@ func TestSettingsOf_OmitsPool(t *testing.T) {
 	plain := settingsOfFile("", nil)
 	if diff := cmp.Diff(plain.Effective, pooled.Effective); diff != "" {
 		t.Errorf("settings (-without a pool +with a pool):\n%s", diff)
+	}
+}
+
+func TestSettingsOf_ReportsTheEpochsThatTrainingChose(t *testing.T) {
+	result := map[string]json.RawMessage{"epochs": []byte("9")}
+	for train, want := range map[string]string{"{length: scaled}": "9", "{epochs: 20}": "20"} {
+		s := settingsOfFile("model: {kind: rekt}\ntrain: "+train, result)
+		if got := fmt.Sprint(s.Effective["train.epochs"]); got != want {
+			t.Errorf("train: %s: got train.epochs = %s, want %s", train, got, want)
+		}
 	}
 }

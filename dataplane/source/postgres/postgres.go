@@ -16,9 +16,6 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
-// DefaultKey is the default of settings.Postgres.Key.
-const DefaultKey = "id"
-
 // Source implements source.Source for a table or a query on PostgreSQL 14 or newer. Rows are selected by the
 // transaction that wrote them (see xidSet), so an increment also includes the rows of transactions that committed late.
 // Plan returns ErrRowsChanged if extracted rows have changed. It runs in a single read-only transaction, and keeps that
@@ -41,7 +38,6 @@ var ErrRowsChanged = errors.New("previously extracted rows were updated or delet
 
 const (
 	pgConnectTime = 10 * time.Second // connection timeout for each address of the server
-	pgBatch       = 20_000           // default number of rows in a key range
 	pgMaxRanges   = 2_000            // maximum ranges per plan; with more rows, the ranges get longer
 )
 
@@ -53,12 +49,7 @@ func Open(_ context.Context, s settings.Postgres) (*Source, error) {
 	if s.Batch < 0 {
 		return nil, &dataplane.InputError{File: "source.postgres.batch", Text: fmt.Sprintf("%d is not a number of rows", s.Batch)}
 	}
-	if s.Batch == 0 {
-		s.Batch = pgBatch
-	}
-	if s.Key == "" {
-		s.Key = DefaultKey
-	}
+	s = s.Filled()
 	if s.Mode != "" && s.Mode != settings.PostgresFull {
 		return nil, &dataplane.InputError{File: "source.postgres.mode", Text: fmt.Sprintf("%q is unknown to this worker", s.Mode)}
 	}

@@ -176,7 +176,7 @@ test("a job's trials are a table, and its gates do not push the AUCs off the scr
   expect((auc?.x ?? 1440) + (auc?.width ?? 0)).toBeLessThan(1440)
 })
 
-test('no run is the best if the runs were tested on different answers', async () => {
+test('no run is the best if the runs were validated on different students', async () => {
   const file = JSON.parse(cluster.run('job', 'status', '-o', 'json', 'winner')).spec
   const other = cluster.submit(file.replace(/test: [\d.]+/, 'test: 0.35'))
   cluster.run('job', 'wait', other)

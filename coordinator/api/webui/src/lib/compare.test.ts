@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import {
   arrangeSettings,
+  comparableGroups,
   csvOf,
   effectsOf,
-  haveDifferentTests,
   order,
   pointsOf,
   quote,
@@ -59,7 +59,9 @@ test('settings are written as the job file has them', () => {
 
 test('a table for spreadsheets has a line for each run, and computes nothing', () => {
   const settings = [{ key: 'train.lr', values: [0.01, null] }]
-  const lines = csvOf({ runs: [run('a', 0.5), run('=b')], settings }).split('\r\n')
+  const lines = csvOf({ runs: [run('a', 0.5), run('=b')], settings: [], effective_settings: settings }).split(
+    '\r\n',
+  )
   expect(lines[0]).toMatch(/^job,status,.*,train\.lr,nickname,starred,note,result_note$/)
   expect(lines[1]).toBe('a,done,1970-01-01T00:00:00.000Z,1,0.5,,,,0.01,,false,,')
   expect(lines[2]).toMatch(/^'=b,done/)
@@ -112,24 +114,15 @@ test('effects use the effective settings that apply to both runs', () => {
   expect(effectsOf(c).map((e) => e.values.map(([value]) => value))).toEqual([['rekt', 'dkt']])
 })
 
-test.each([
-  { answers: 100, reason: '', want: false },
-  { answers: 100, reason: 'tested on different answers', want: true },
-  { answers: 100, reason: 'no test predictions are stored', want: false },
-  { answers: 120, reason: 'no test predictions are stored', want: true },
-])('tests on 100 and $answers answers with the reason $reason differ: $want', ({ answers, reason, want }) => {
-  const measures = { auc: 0.9, accuracy: 1, f1: 1, log_loss: 1, calibration_error: 1 }
-  const first = { ...run('a'), test: { ...measures, answers: 100 } }
-  const second = { ...run('b'), test: { ...measures, answers } }
-  expect(haveDifferentTests([first, second, run('untested')], [{ job: 'b', reason }])).toBe(want)
+test('only groups of several finished runs are offered for a comparison', () => {
+  const grouped = [1, 2, 1].map((group, k) => ({ ...run(`r${k}`), group, submitted_ms: k }))
+  const groups = comparableGroups([...grouped, run('waiting'), run('stopped')])
+  expect(groups.map((runs) => runs.map((r) => r.id))).toEqual([['r2', 'r0']])
 })
 
-test('skipped runs leave a comparison, with the settings in which only they differ', () => {
+test('skipped runs leave a comparison, with their values of the settings', () => {
   const runs = [run('a', 0.7), { ...run('idle'), skipped: 'no new answers' }, run('b', 0.8)]
-  const settings = [
-    { key: 'train.lr', values: [1, 2, 3] },
-    { key: 'train.seed', values: [1, 2, 1] },
-  ]
+  const settings = [{ key: 'train.lr', values: [1, 2, 3] }]
   const trained = withoutSkippedRuns({ runs, settings })
   expect(trained.runs.map((r) => r.id)).toEqual(['a', 'b'])
   expect(trained.settings).toEqual([{ key: 'train.lr', values: [1, 3] }])

@@ -1,7 +1,7 @@
 import {
+  comparableGroups,
   type Effect,
   effectsOf,
-  isFinished,
   settingLabel,
   settingTitle,
   textOf,
@@ -9,7 +9,7 @@ import {
 } from '../lib/compare'
 import { decimal, plural } from '../lib/format'
 import { link } from '../lib/route'
-import type { ComparedRun, Comparison } from '../lib/types'
+import type { Comparison } from '../lib/types'
 import { Bar } from '../ui/bar'
 import type { Row } from './compare-table'
 
@@ -19,8 +19,9 @@ const maxGroups = 5
 
 // Best shows the best run, whether its lead is significant, and which settings have the largest effect.
 export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
-  const [best, ...others] = rows
-  if (!best?.run.best || !isFinished(best.run)) {
+  const best = rows.find((r) => r.run.id === c.best_run)
+  const others = rows.filter((r) => r !== best)
+  if (!best?.run.best) {
     return <p class="note">None of these runs has produced a model yet, so there is no best run.</p>
   }
   if (others.length === 0) return null
@@ -69,26 +70,21 @@ export function Best({ of: c, rows }: { of: Comparison; rows: Row[] }) {
   )
 }
 
-// NoBest replaces Best if the runs were tested on different answers. It links to the runs that are probably comparable.
-export function NoBest({ runs }: { runs: ComparedRun[] }) {
-  const tested = runs.filter((r) => r.test).sort((a, b) => b.submitted_ms - a.submitted_ms)
-  const groups = [...new Set(tested.map((r) => r.test?.answers ?? 0))]
-    .map((answers) => ({
-      answers,
-      jobs: tested.filter((r) => r.test?.answers === answers).map((r) => ['job', r.id]),
-    }))
-    .filter(({ jobs }) => jobs.length > 1 && jobs.length < tested.length)
+// NoBest replaces Best if the runs cannot be ranked. It links to the groups of runs that can.
+export function NoBest({ of: c }: { of: Comparison }) {
   return (
     <section>
       <h2>No best run</h2>
-      <p class="note wait">
-        These runs were tested on different answers, so a higher AUC does not mean a better model.
-      </p>
-      {groups.slice(0, maxGroups).map(({ answers, jobs }) => (
-        <a key={answers} href={`#/compare?${new URLSearchParams(jobs)}`}>
-          Compare the {jobs.length} runs that were tested on {plural(answers, 'answer')}
-        </a>
-      ))}
+      <p class="note wait">{c.no_best_reason}</p>
+      {comparableGroups(c.runs)
+        .slice(0, maxGroups)
+        .map((runs) => (
+          <p key={runs[0]?.id}>
+            <a href={`#/compare?${new URLSearchParams(runs.map((r) => ['job', r.id]))}`}>
+              Compare the {runs.length} runs with the validation set of {runs[0]?.nickname}
+            </a>
+          </p>
+        ))}
       <p>
         A pipeline's gates compare each new version with production on the same answers. See the version under{' '}
         <a href="#/models">Models</a>.

@@ -3,7 +3,6 @@ import { withBody } from '../lib/api'
 import {
   arrangeSettings,
   csvOf,
-  haveDifferentTests,
   isFinished,
   type Metric,
   metrics,
@@ -152,8 +151,7 @@ function Runs({ of, query }: { of: string[][]; query: URLSearchParams }) {
 // versa.
 function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
   const [lit, setLit] = useState<string>()
-  const c = useMemo(() => withoutSkippedRuns(all), [all])
-  const effective = withEffectiveSettings(c)
+  const c = useMemo(() => withoutSkippedRuns(withEffectiveSettings(all)), [all])
   const ranked = useMemo(() => order(c.runs), [c])
   const differences = useDifferences(ranked.flatMap((k) => c.runs[k] ?? []))
   const rows = ranked.flatMap((k, rank): Row[] => {
@@ -161,14 +159,11 @@ function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
     const color = rank < coloredRuns || c.runs.length <= lineColors ? lineColor(rank) : undefined
     return run ? [{ k, run, color, difference: differences.value?.find((d) => d.job === run.id) }] : []
   })
-  const isMixed = haveDifferentTests(c.runs, differences.value ?? [])
-  const hasBest = !isMixed && (differences.value ?? differences.error) !== undefined
+  const hasBest = c.best_run !== undefined
   return (
     <>
       <div class="lead">
-        {hasBest && <Best of={effective} rows={rows} />}
-        {isMixed && <NoBest runs={c.runs} />}
-        {!hasBest && !isMixed && <p class="dim">Loading…</p>}
+        {c.no_best_reason ? <NoBest of={c} /> : <Best of={c} rows={rows} />}
         <Curves
           rows={rows}
           metric={metrics.find((m) => m.key === query.get('metric'))}
@@ -179,7 +174,7 @@ function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
       <section class="runs">
         <div class="title">
           <h2>
-            {plural(c.runs.length, 'run')}, {isMixed ? 'sorted' : 'ranked'} by validation AUC
+            {plural(c.runs.length, 'run')}, {hasBest ? 'ranked' : 'sorted'} by validation AUC
           </h2>
           <span class="actions">
             <Copy text={location.href} label="Copy link" />
@@ -192,13 +187,7 @@ function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
           </span>
         </div>
         {differences.error && <p class="fault">{differences.error.message}</p>}
-        <RunTable
-          settings={arrangeSettings(effective)}
-          rows={rows}
-          hasBest={hasBest}
-          lit={lit}
-          light={setLit}
-        />
+        <RunTable settings={arrangeSettings(c)} rows={rows} hasBest={hasBest} lit={lit} light={setLit} />
         <p class="dim">
           {hasBest && 'The best run is chosen on the validation set, so the test AUC remains unbiased. '}The
           confidence intervals (CI) cover the sampling of held-out students, but not the variation between
