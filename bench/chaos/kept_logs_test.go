@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
 )
 
 // keptHashes holds the hash of the state after each stored Raft log, by the path of its archive. The hashes never change. A new
@@ -60,5 +62,21 @@ func replayLog(t *testing.T, archive string, fromFirstEntry bool) string {
 		t.Fatal(err)
 	}
 	defer replayed.Close() //nolint:errcheck // read only
+	checkStoredResults(t, replayed.State.Read())
 	return replayed.State.Read().Hash()
+}
+
+// checkStoredResults checks that the results of an old release fit wire.JobResult, whose decoding drops a field that does not fit.
+func checkStoredResults(t *testing.T, v *state.View) {
+	t.Helper()
+	for _, j := range v.Jobs(nil, 0) {
+		for _, s := range v.Stages(nil, j.ID) {
+			if len(s.Result) == 0 {
+				continue
+			}
+			if err := json.Unmarshal(s.Result, &wire.JobResult{}); err != nil {
+				t.Errorf("the result of stage %s of job %s does not fit its type: %v", s.Name, j.ID, err)
+			}
+		}
+	}
 }

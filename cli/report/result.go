@@ -41,7 +41,8 @@ func PrintJobOutcome(ctx context.Context, p *session.Session, api *client.Client
 		p.Printf("\nweights  sha256:%s\n", r.Weights)
 	}
 	if r.Rate > 0 {
-		p.Printf("training %s answers/s, %s, the best was %d\n", humanize.GroupDigits(int64(r.Rate)), humanize.Plural(r.Epochs, "epoch"), r.BestEpoch)
+		p.Printf("training %s answers/s, %s, the best was %d\n",
+			humanize.GroupDigits(int64(r.Rate)), humanize.Plural(r.Epochs, "epoch"), r.BestEpoch)
 	}
 	printMastered(p, r.Mastered)
 	printScores(p, r.Scores)
