@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strconv"
 
-	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -33,17 +32,13 @@ func (a *api) checkMigration() error {
 	return wire.CheckMigration(level, featurelevel.Newest, a.Members.List())
 }
 
-// checkWorkerLevel refuses a worker that is older than the previous release.
-func checkWorkerLevel(r *http.Request, n *wire.Node) error {
+// isWorkerTooOld reports whether the worker that has sent r is older than the previous release.
+func isWorkerTooOld(r *http.Request, n *wire.Node) bool {
 	level, err := strconv.Atoi(r.Header.Get(wire.HeaderFeatureLevel))
 	// The workers of level 29 report no level, but they are the first to run this version of a stage.
 	first := wire.Stage{Kind: stagekind.Cross, Code: stagekind.VersionAt(stagekind.Cross, featurelevel.SmallFolds)}
 	if err != nil && n.Runs(&first) {
 		level = featurelevel.SmallFolds
 	}
-	if level < featurelevel.Oldest {
-		return service.Conflict("worker %s is too old for this cluster, which needs release 1.%d or later: "+
-			"install the coordinators' release on the worker", n.ID, featurelevel.Oldest)
-	}
-	return nil
+	return level < featurelevel.Oldest
 }

@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-func TestCheckWorkerLevel_RefusesWorkerBeforePreviousRelease(t *testing.T) {
+func TestIsWorkerTooOld_RefusesWorkerBeforePreviousRelease(t *testing.T) {
 	tests := []struct {
 		name          string
 		header        string
@@ -33,9 +33,8 @@ func TestCheckWorkerLevel_RefusesWorkerBeforePreviousRelease(t *testing.T) {
 			if test.crossVersions != nil {
 				worker.Stages = map[stagekind.Kind][]int{stagekind.Cross: test.crossVersions}
 			}
-			err := checkWorkerLevel(r, &worker)
-			if got := err != nil; got != test.isRefused {
-				t.Errorf("error = %v, want a refusal: %t", err, test.isRefused)
+			if got := isWorkerTooOld(r, &worker); got != test.isRefused {
+				t.Errorf("isWorkerTooOld() = %t, want %t", got, test.isRefused)
 			}
 		})
 	}
