@@ -179,9 +179,9 @@ func TestListCommands_PrintTableIDsOrJSON(t *testing.T) {
 		"GET /v1/datasets/d1/lineage":     {wire.DatasetLineage{}},
 	})
 	for _, c := range []struct{ line, want string }{
-		{"job list", "ID  NAME  STATUS   EPOCH  VALID AUC  SUBMITTED  OWNER  PRIORITY  CORES  GPUS  NICKNAME  REASON\n" +
-			"j2  two   running  3/9    0.7500     -          -      0         0      0     shy-owl   waiting for workers\n" +
-			"j1  one   done     -      -          -          -      -         -      -     red-fox   -\n"},
+		{"job list", "ID  NAME  STATUS   EPOCH  VALID AUC  SUBMITTED  OWNER  CORES  NICKNAME  REASON\n" +
+			"j2  two   running  3/9    0.7500     -          -      0      shy-owl   waiting for workers\n" +
+			"j1  one   done     -      -          -          -      -      red-fox   -\n"},
 		{"job list -q", "j2\nj1\n"},
 		{"node list", "ID  STATUS  ALIVE  CORES  MEMORY   CPU   RAM   KERNELS  ADDRESS  TASKS\nw1  ready   true   0/4    2.0 GiB  21 %  19 %  -        -        0\n"},
 		{"node coordinators", "ID  ROLE   ALIVE  VERSION  CPU   RAM   ADDRESS\nc1  leads  true   1.2      21 %  19 %  10.0.0.1:7070\nc2  votes  false  -        -     -     10.0.0.2:7070\nc3  joins  true   -        -     -     -\n"},

@@ -21,7 +21,7 @@ func TestPrintJobs_ShowsSchedulingOfUnfinishedJobs(t *testing.T) {
 		},
 		"waiting": {
 			job:  wire.JobView{Job: wire.Job{Status: wire.Pending}},
-			want: "PRIORITY CORES GPUS NICKNAME REASON pending - - - - 0 0 0 -",
+			want: "CORES NICKNAME REASON pending - - - - 0 -",
 		},
 		"running in a pool": {
 			job:  wire.JobView{Job: wire.Job{Status: wire.Running, Priority: -5, Pool: "lab"}, Cores: 4, GPUs: 1.25},
