@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"cohort/dataplane/support/digits"
 )
 
 // FormatDuration formats a duration with its one or two largest units, such as 59s, 1h30m or 3d.
@@ -22,13 +24,7 @@ func FormatDuration(d time.Duration) string {
 }
 
 // GroupDigits formats a number with thousands separators: 1,234,567.
-func GroupDigits[N int | int64](n N) string {
-	s := fmt.Sprint(n)
-	for k := len(s) - 3; k > 0 && s[k-1] != '-'; k -= 3 {
-		s = s[:k] + "," + s[k:]
-	}
-	return s
-}
+func GroupDigits[N int | int64](n N) string { return digits.Group(n) }
 
 // OneLine makes text from a file or a response safe to print on one line. It replaces
 // ASCII control characters with spaces and truncates the text after 1,000 bytes.

@@ -1,14 +1,12 @@
 package report
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	"cohort/cli/exitcode"
 	"cohort/cli/humanize"
 	"cohort/cli/session"
-	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
 
@@ -39,23 +37,4 @@ func ReferToGates(err error, v *wire.VersionView) error {
 	}
 	job, _, _ := strings.Cut(v.NewestEvaluation(), "/")
 	return &wire.Error{Code: wire.CodeGate, Message: fmt.Sprintf(`%s; see "cohort job status %s"`, err, job)}
-}
-
-// WarnOfFailedGates names the failed gates of a job that has succeeded because it does not promote its version. A job that
-// promotes explains them in its result or its error.
-func WarnOfFailedGates(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView) {
-	r := j.Result.Decode()
-	if j.Status != wire.Done || r.Evaluation == nil || r.Promoted != nil {
-		return
-	}
-	var failed []string
-	for _, g := range readGatedEvaluation(ctx, p, api, j.ID, r.Evaluation).Gates {
-		if !g.Pass {
-			failed = append(failed, g.Name)
-		}
-	}
-	if len(failed) > 0 {
-		p.Inform("warning: %s@%d fails %s (%s); the job succeeded because it does not promote the version",
-			r.Model, r.Version, humanize.Plural(len(failed), "gate"), strings.Join(failed, ", "))
-	}
 }

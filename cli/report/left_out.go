@@ -10,19 +10,19 @@ import (
 
 // PrintDataset prints what a job read and which rows it left out, with an example location for each reason. It prints
 // nothing if the job has not read any data yet.
-func PrintDataset(p *session.Session, jobKind string, d *wire.DatasetResult) {
+func PrintDataset(p *session.Session, j wire.JobView, d *wire.DatasetResult) {
 	if d == nil {
 		return
 	}
-	if jobKind == "import" {
+	if j.Kind == "import" {
 		PrintImported(p, d.ImportResult)
-	} else if len(d.LeftOut)+len(d.Warnings) > 0 || d.Corrected > 0 {
+	} else if len(formatNotices(j.Notices, sectionData)) > 0 || d.Corrected > 0 {
 		p.Printf("\n")
 	}
 	if d.Corrected > 0 {
 		p.Printf("newer records have corrected %s\n", humanize.Plural(int(d.Corrected), "answer"))
 	}
-	PrintLeftOut(p, d.LeftOut, d.Warnings)
+	printNotices(p, j.Notices, sectionData)
 }
 
 // PrintImported prints the summary of an imported dataset.
@@ -42,18 +42,9 @@ func PrintImported(p *session.Session, d wire.ImportResult) {
 // PrintLeftOut prints what a dataset left out, and its warnings.
 func PrintLeftOut(p *session.Session, leftOut []wire.LeftOut, warnings []string) {
 	for _, l := range leftOut {
-		p.Printf("%s\n", DescribeLeftOut(l))
+		p.Printf("%s\n", l.Describe())
 	}
 	for _, w := range warnings {
 		p.Printf("warning: %s\n", w)
 	}
-}
-
-// DescribeLeftOut returns the line about one reason for leaving data out.
-func DescribeLeftOut(l wire.LeftOut) string {
-	text := "left out: " + humanize.Plural(int(l.Count), l.What) + ", " + l.Reason
-	if l.At != "" {
-		text += " (" + l.At + ")"
-	}
-	return text
 }

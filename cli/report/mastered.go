@@ -5,7 +5,6 @@ import (
 
 	"cohort/cli/humanize"
 	"cohort/cli/session"
-	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 )
 
@@ -18,16 +17,10 @@ func FormatPercentOf(part, whole int64) string {
 }
 
 // printMastered prints how often the test students answered correctly on skills that were reported as mastered, and the
-// promised fraction. It warns if the data supports no promise, or if the promise did not hold.
+// promised fraction.
 func printMastered(p *session.Session, m *wire.MasteryResult) {
-	if m == nil {
-		return
-	}
-	if m.Answers > 0 {
+	if m != nil && m.Answers > 0 {
 		p.Printf("mastered %s of the next answers were correct for %s; %.4g %% are promised\n",
 			FormatPercentOf(m.Correct, m.Answers), humanize.Plural(int(m.Students), "held-out student"), 100*m.Right)
-	}
-	if warning := mastery.Warning(m); warning != "" {
-		p.Printf("warning: %s\n", warning)
 	}
 }

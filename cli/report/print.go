@@ -33,10 +33,8 @@ func PrintTestResult(p *session.Session, r Result) error {
 		return err
 	}
 	printAUCInterval(p, r)
-	if b, ok := r.Baselines["logistic"]; ok && r.Test.AUC <= b.AUC {
-		p.Inform("the model is no better than a logistic regression: %s", improvementHint(r))
-	}
-	PrintLeftOut(p, nil, r.Warnings)
+	printNoticesToStderr(p, r.Notices, sectionBaselines)
+	printNotices(p, r.Notices, sectionResult)
 	if err := printOverlap(p, r); err != nil {
 		return err
 	}
@@ -122,18 +120,4 @@ func printOverlap(p *session.Session, r Result) error {
 	return p.PrintTable(measuresHeader, [][]string{
 		measuredRow(r.modelName(), e.Paired()), measuredRow(productionName(e), e.Against),
 	})
-}
-
-// improvementHint suggests what to try when a tested model is no better than a baseline.
-func improvementHint(r Result) string {
-	hint := "there may be too few answers to learn from"
-	if r.Test.Answers < wire.MinTestAnswers {
-		hint = "the test set is too small to compare them"
-	} else if r.Kind == "" {
-		hint = "try model: {kind: rekt}"
-	}
-	if len(r.ChangedSettings) == 0 {
-		return hint
-	}
-	return fmt.Sprintf("the job file changes %s; try the defaults first; otherwise, %s", strings.Join(r.ChangedSettings, ", "), hint)
 }

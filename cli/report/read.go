@@ -17,7 +17,7 @@ func ReadJobResult(ctx context.Context, p *session.Session, api *client.Client, 
 
 // readDetails adds the report and the gates to the result of a job that has tested a model.
 func readDetails(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView, result wire.JobResult) Result {
-	r := Result{JobResult: result, RegisterOnly: j.RegisterOnly}
+	r := Result{JobResult: result, RegisterOnly: j.RegisterOnly, Notices: j.Notices}
 	if r.Test == nil {
 		return r
 	}

@@ -21,6 +21,7 @@ type Result struct {
 	// RegisterOnly means that Why may name the command that releases the version, even if the job has no promote stage.
 	RegisterOnly bool
 	Report       wire.JobReport
+	Notices      []wire.Notice
 }
 
 // PrintJobOutcome prints what a job has produced: its workers, its dataset, its test result, and a summary of the training run.
@@ -29,7 +30,7 @@ func PrintJobOutcome(ctx context.Context, p *session.Session, api *client.Client
 		return err
 	}
 	result := j.Result.Decode()
-	PrintDataset(p, j.Kind, result.Dataset)
+	PrintDataset(p, j, result.Dataset)
 	if j.SkipReason() != "" {
 		result = withoutTraining(result)
 	}
@@ -45,12 +46,13 @@ func PrintJobOutcome(ctx context.Context, p *session.Session, api *client.Client
 			humanize.GroupDigits(int64(r.Rate)), humanize.Plural(r.Epochs, "epoch"), r.BestEpoch)
 	}
 	printMastered(p, r.Mastered)
+	printNotices(p, r.Notices, sectionMastery)
 	printScores(p, r.Scores)
 	if j.Kind == jobfile.KindFeatures {
 		printFeatureSummary(p, r.Features)
 	}
 	if r.Test == nil { // otherwise the test result includes the warnings
-		PrintLeftOut(p, nil, r.Warnings)
+		printNotices(p, r.Notices, sectionResult)
 	}
 	printSearch(p, r.Tune, r.Cross)
 	printRegisteredVersion(p, r, r.Skipped != "" && !isIncoming(ctx, api, r))

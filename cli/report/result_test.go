@@ -1,7 +1,6 @@
 package report
 
 import (
-	"strings"
 	"testing"
 
 	"cohort/coordinator/wire"
@@ -15,19 +14,5 @@ func TestGainsOf_LeadsWithLogisticRegression(t *testing.T) {
 	const want = "+5.00 % against the logistic regression, +20.00 % against the production version (95 %: +10.00 to +30.00 %)"
 	if got := gainsOf(&e); got != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestBetterHint_NamesTheKnownCauseFirst(t *testing.T) {
-	t.Parallel()
-	for want, summary := range map[string]wire.ResultSummary{
-		"the job file changes train.lr: 0.25;": {Kind: "rekt", Test: &wire.Measures{Answers: 900}, ChangedSettings: []string{"train.lr: 0.25"}},
-		"the test set is too small":            {Kind: "rekt", Test: &wire.Measures{Answers: 9}},
-		"there may be too few answers":         {Kind: "rekt", Test: &wire.Measures{Answers: 900}},
-	} {
-		r := Result{JobResult: wire.JobResult{ResultSummary: summary}}
-		if got := improvementHint(r); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want the prefix %q", got, want)
-		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 
 	"cohort/cli/exitcode"
 	"cohort/cli/importer"
-	"cohort/cli/report"
 	"cohort/cli/submit"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/jobfile/templates"
@@ -84,7 +83,7 @@ func (p *program) warnOfImport(ctx context.Context, spec jobfile.Spec) error {
 		return nil
 	}
 	for _, l := range preview.Dataset.LeftOut {
-		p.Inform("%s", report.DescribeLeftOut(l))
+		p.Inform("%s", l.Describe())
 	}
 	submit.PrintWarnings(p.Session, preview.Dataset.Warnings)
 	return nil

@@ -75,7 +75,7 @@ func (p *program) printTestDetails(details testDetails) error {
 // printUnvalidated shows the report of a job without a validate stage.
 func (p *program) printUnvalidated(j wire.JobView, details testDetails) error {
 	if p.Format != "json" {
-		report.PrintDataset(p.Session, j.Kind, details.overall.Dataset)
+		report.PrintDataset(p.Session, j, details.overall.Dataset)
 		return p.printTestDetails(details)
 	}
 	shown := map[string]any{}

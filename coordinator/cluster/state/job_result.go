@@ -8,8 +8,8 @@ import (
 )
 
 // MergedResult merges the result objects of a job's stages, except those of parts.
-func (v *View) MergedResult(w *Watch, job string) map[string]json.RawMessage {
-	merged := map[string]json.RawMessage{}
+func (v *View) MergedResult(w *Watch, job string) wire.RawResult {
+	merged := wire.RawResult{}
 	for _, s := range allRecords[wire.Stage](v, w, tableStages, "told", job) {
 		if s.Of != "" {
 			continue
@@ -35,14 +35,4 @@ func mergeResult(job, stage map[string]json.RawMessage) {
 	if bothHaveWarnings { // concatenate them instead of overwriting the earlier warnings
 		job["warnings"] = must(json.Marshal(append(earlier, added...)))
 	}
-}
-
-// decodeField returns a field of a result. It returns the zero value if the field is absent, or if a custom stage has given it
-// another type.
-func decodeField[T any](result map[string]json.RawMessage, key string) T {
-	var value, zero T
-	if json.Unmarshal(result[key], &value) != nil {
-		return zero
-	}
-	return value
 }

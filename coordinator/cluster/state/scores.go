@@ -17,9 +17,8 @@ func (t *tx) unreleasedModelOf(s *wire.Stage) string {
 		return ""
 	}
 	v := t.view()
-	result := v.MergedResult(nil, s.Job)
-	promoted := decodeField[*bool](result, "promoted")
-	hasDeclined := promoted != nil && !*promoted && decodeField[string](result, "model") == settings.Model
+	result := v.MergedResult(nil, s.Job).Only("promoted", "model").Summary()
+	hasDeclined := result.Promoted != nil && !*result.Promoted && result.Model == settings.Model
 	needsProduction := slices.Equal(settings.Versions, []string{string(wire.Production)})
 	if hasDeclined && needsProduction && v.productionOf(settings.Model) == 0 {
 		return settings.Model

@@ -1,8 +1,6 @@
 package jobview
 
 import (
-	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -28,8 +26,9 @@ type Builder struct {
 // Listed returns a job's view for a list. Unless resultKeys is nil, the result has only these keys. See Of for limit.
 func (b *Builder) Listed(v *state.View, w *state.Watch, j *wire.Job, limit int, resultKeys []string) wire.JobView {
 	view := b.withProgress(v, w, j, limit, nil)
+	addNotices(v, &view)
 	if resultKeys != nil {
-		maps.DeleteFunc(view.Result, func(key string, _ json.RawMessage) bool { return !slices.Contains(resultKeys, key) })
+		view.Result = view.Result.Only(resultKeys...)
 	}
 	describeSearchedValues(v, &view) // after the filter, because a study's result can be large
 	return view
@@ -45,7 +44,13 @@ func (b *Builder) Detailed(v *state.View, w *state.Watch, j *wire.Job, limit int
 	}
 	warnings := []string{suspendedWarning(v, w, j), b.unreachableWarning(v, j), b.fileWarnings.of(j)}
 	view.Warning = strings.Join(slices.DeleteFunc(warnings, func(warning string) bool { return warning == "" }), "; ")
+	addNotices(v, &view)
 	return view
+}
+
+// addNotices sets the notices of a view whose result and warning are complete.
+func addNotices(v *state.View, view *wire.JobView) {
+	view.Notices = append(newNotices(wire.NoticeJob, view.Warning), Notices(v, &view.Job, view.Result)...)
 }
 
 // withProgress returns a job's view with the time spent so far and the progress of its tasks.
@@ -61,6 +66,5 @@ func (b *Builder) withProgress(v *state.View, w *state.Watch, j *wire.Job, limit
 		return ok && s.Of != ""
 	})
 	fillEndedTraining(v, &view)
-	addQuarantined(&view)
 	return view
 }

@@ -9,12 +9,9 @@ import (
 
 // addQuarantined adds the events that a job's validation has quarantined to the data that its extraction has left out.
 func addQuarantined(j *wire.JobView) {
-	var validation struct {
-		Quarantined int64 `json:"quarantined"`
-	}
+	validation := j.Result.Only("validation").Decode().Validation
 	var dataset map[string]json.RawMessage
-	hasBoth := json.Unmarshal(j.Result["validation"], &validation) == nil && json.Unmarshal(j.Result["dataset"], &dataset) == nil
-	if !hasBoth || validation.Quarantined == 0 || dataset == nil {
+	if validation == nil || validation.Quarantined == 0 || json.Unmarshal(j.Result["dataset"], &dataset) != nil || dataset == nil {
 		return
 	}
 	var leftOut []wire.LeftOut

@@ -12,7 +12,7 @@ import (
 // describeSearchedValues replaces the overrides in a study's result with each trial's values of the searched keys. The stored
 // result keeps the overrides, because the final training applies them.
 func describeSearchedValues(v *state.View, j *wire.JobView) {
-	result := decodeField[*wire.Tuned](j.Result, "tune")
+	result := j.Result.Only("tune").Decode().Tune
 	if result == nil {
 		return
 	}

@@ -34,6 +34,7 @@ func WithHeldBack(v *state.View, w *state.Watch, j *wire.Job, limit int, held st
 	if warning := v.ExplainAnswerUse(j); warning != "" { // it cannot be part of the stage's own result, which other runs reuse
 		addResultWarning(&view, warning)
 	}
+	addQuarantined(&view)
 	shortenJobGates(v, &view)
 	addReleaseAdvice(v, &view)
 	addOutcome(v, &view)

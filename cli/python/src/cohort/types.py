@@ -163,6 +163,13 @@ class Stage(TypedDict, total=False):
     cause: str
 
 
+class Notice(TypedDict):
+    """A problem that did not make a job fail."""
+
+    code: str  # job, left_out, data, worse_than_chance, baseline, stage, mastery or gates
+    text: str
+
+
 class Job(TypedDict, total=False):
     """A job with its stages and its result."""
 
@@ -180,6 +187,7 @@ class Job(TypedDict, total=False):
     result_note: str  # why the job trained no model, or did not promote its version
     test_auc: float  # absent if the job skipped its training
     retryable: bool
+    notices: list[Notice]  # absent if there are none
     register_only: bool  # a schedule owns the model, so the job releases nothing
     loss: float
     valid_auc: float

@@ -100,7 +100,7 @@ test('a run that goes on is marked, and is not first however good it is', async 
 
 test('the screen of a plain training has its warning, baselines, skills and predictions', async () => {
   await page.goto(`${cluster.url}/#/jobs/${ranked.at(-1)?.id}`)
-  await page.getByText('Warning: no better than a logistic regression').waitFor()
+  await page.getByText('Warning: the model is no better than a logistic regression').waitFor()
   const status = cluster.run('job', 'status', nickname(-1))
   const logistic = page.getByRole('row', { name: /^Logistic regression/ })
   expect(status).toMatch(new RegExp(`logistic +${await logistic.getByRole('cell').first().textContent()}`))

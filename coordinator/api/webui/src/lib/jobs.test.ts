@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { betterHint, jobsPath, progressOf, runningFirst, warningsOf } from './jobs'
+import { jobsPath, progressOf, runningFirst, warningsOf } from './jobs'
 import type { Job } from './types'
 
 const job = (id: string, status: string, more: object = {}) =>
   ({ id, status, kind: 'train', result: {}, ...more }) as Job
 
 test('the coordinators look for what the address asks for', () => {
-  const results = 'result=baselines&result=warnings'
+  const results = 'result='
   expect(jobsPath(new URLSearchParams(), 200)).toBe(
     `/v1/jobs?limit=200&${results}&omit_replicas=true&omit_benchmarks=true`,
   )
@@ -26,20 +26,11 @@ test('jobs that run come first, also those that are older than the page', () => 
   expect(runningFirst(newest, open).map((j) => j.id)).toEqual(['c', 'a', 'd', 'e', 'b'])
 })
 
-test('the warnings of stages and the changed settings are shown', () => {
-  const j = job('a', 'done', { result: { warnings: ['small'], changed_settings: ['train.lr: 0.5'] } })
-  expect(warningsOf(j)).toEqual(['small'])
-  expect(betterHint(j)).toContain('train.lr: 0.5')
-})
-
-test('a model that a logistic regression equals is warned of first', () => {
-  const result = { test: { auc: 0.7 }, baselines: { logistic: { auc: 0.7 } } }
-  expect(warningsOf(job('a', 'done', { test_auc: 0.71, result }))).toEqual([])
-  expect(warningsOf(job('skipped', 'done', { result }))).toEqual([])
-  expect(warningsOf(job('a', 'done', { warning: 'late', test_auc: 0.7, result }))).toEqual([
-    'no better than a logistic regression (AUC 0.7000)',
-    'late',
-  ])
+test('the warnings are the notices of the coordinator', () => {
+  const result = { warnings: ['stored'], baselines: { logistic: { auc: 0.7 } } }
+  expect(warningsOf(job('a', 'done', { test_auc: 0.6, result }))).toEqual([])
+  const notices = ['data', 'left_out', 'gates', 'future'].map((code) => ({ code, text: `about ${code}` }))
+  expect(warningsOf(job('a', 'done', { notices }))).toEqual(['about data', 'about future'])
 })
 
 test('progress is by epochs in a training, and else by stages', () => {

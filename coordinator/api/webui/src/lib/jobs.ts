@@ -15,8 +15,7 @@ const filters = { name: 'search', status: 'status', starred: 'starred', before: 
 
 // jobsPath returns the API path that lists the newest jobs that match the URL's filters.
 export function jobsPath(query: URLSearchParams, limit: number): string {
-  const asked = new URLSearchParams({ limit: String(limit), result: 'baselines' }) // full results can be large
-  asked.append('result', 'warnings')
+  const asked = new URLSearchParams({ limit: String(limit), result: '' }) // results can be large
   if (query.get('kind') !== 'all') {
     asked.set('omit_replicas', 'true')
     asked.set('omit_benchmarks', 'true')
@@ -40,23 +39,10 @@ export function runningFirst(newest: Job[], open: Job[]): Job[] {
   return [...newest, ...older].sort((a, b) => rank(a) - rank(b))
 }
 
-// warningsOf returns a job's warnings: problems that did not make the job fail.
-export function warningsOf({ warning, test_auc: auc, result: r }: Job): string[] {
-  const all = [...(warning ? [warning] : []), ...(r.dataset?.warnings ?? []), ...(r.warnings ?? [])]
-  if (r.mastered?.warning && !r.skipped) all.push(r.mastered.warning)
-  const logistic = r.baselines?.logistic
-  if (auc && logistic && auc <= logistic.auc) {
-    all.unshift(`no better than a logistic regression (AUC ${decimal(logistic.auc)})`)
-  }
-  return all
-}
-
-// betterHint returns the advice that is appended to the warning "no better than a logistic regression".
-export function betterHint({ result: r }: Job): string {
-  if (r.changed_settings) {
-    return `: the job file changes ${r.changed_settings.join(', ')}; try the defaults first`
-  }
-  return r.kind ? '' : ': try model: {kind: rekt}'
+// warningsOf returns the texts of a job's notices. The table of excluded data and the result note show the
+// omitted notices.
+export function warningsOf({ notices }: Job): string[] {
+  return (notices ?? []).filter((n) => !['left_out', 'gates'].includes(n.code)).map((n) => n.text)
 }
 
 // epochOf says which epoch a training run has reached, and how many it will run.

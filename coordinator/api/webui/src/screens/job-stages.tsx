@@ -103,10 +103,12 @@ function Details({ stage: s, job }: { stage: Stage; job: Job }) {
   const attempts = tasks.reduce((sum, t) => sum + t.attempt, 0)
   const progress = job.progress?.find((p) => p.task.startsWith(`${job.id}/${s.name}/`))
   const reason = s.reason || tasks.find((t) => t.error)?.error || progress?.message
+  // The top of the screen has the job's reason, which may be a long error.
+  const isRepeated = s.status !== 'pending' && job.reason.endsWith(reason ?? '')
   const facts = [
     s.parts && describeParts(s),
     tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
-    reason && !job.reason.endsWith(reason) ? reason : describeUsage(s.usage), // the top of the screen has the job's reason
+    reason && !isRepeated ? reason : describeUsage(s.usage),
   ]
   return <span title={isEstimate(s.usage) ? estimate : undefined}>{facts.filter(Boolean).join(' · ')}</span>
 }

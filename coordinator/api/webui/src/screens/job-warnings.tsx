@@ -1,4 +1,4 @@
-import { betterHint, warningsOf } from '../lib/jobs'
+import { warningsOf } from '../lib/jobs'
 import type { Job } from '../lib/types'
 
 // Warnings shows the warnings of a job.
@@ -8,7 +8,6 @@ export function Warnings({ job }: { job: Job }) {
       {warningsOf(job).map((text) => (
         <p key={text} class="note wait">
           <strong>Warning:</strong> {text}
-          {text.startsWith('no better') && betterHint(job)}
         </p>
       ))}
     </>
