@@ -15,8 +15,10 @@ func TestPrintJobOutcome_PrintsEachNoticeOnceAndDecidesNone(t *testing.T) {
 	job := wire.JobView{
 		Result: wire.RawResult{"mastered": []byte(`{"right":0.85}`), "dataset": []byte(`{"warnings":["stored"]}`)},
 		Notices: []wire.Notice{
-			{Code: "future", Text: "new"}, {Code: wire.NoticeMastery, Text: "no promise"},
-			{Code: wire.NoticeLeftOut, Text: "left out: 1 row"}, {Code: wire.NoticeData, Text: "guest"},
+			{Code: "future", Text: "new"},
+			{Code: wire.NoticeMastery, Text: "no promise"},
+			{Code: wire.NoticeLeftOut, Text: "left out: 1 row"},
+			{Code: wire.NoticeData, Text: "guest"},
 		},
 	}
 	if err := PrintJobOutcome(t.Context(), p, nil, job); err != nil {

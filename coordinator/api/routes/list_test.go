@@ -76,7 +76,8 @@ func TestListJobs_AppliesQueryParameters(t *testing.T) {
 	}
 	for _, path := range []string{"/v1/compare?name=demo&job=other", "/v1/jobs?since=monday", "/v1/jobs?since=-1h", "/v1/jobs?stages=x"} {
 		w := httptest.NewRecorder()
-		routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: jobview.NewProgress()}).ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
+		api := routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: jobview.NewProgress()})
+		api.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		if w.Code != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
