@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // exitCode maps an error to the process's exit code. All commands share this mapping.
@@ -64,14 +65,14 @@ func (p *program) adviceFor(err error) string {
 		return ""
 	case client.NeedsLogin(reply) && len(p.Clients) > 0: // a node has no such client, and does not log in
 		return "; log in with \"cohort login HOST:PORT\" or pass --token-file, and use the address without http://"
-	case reply.Code == wire.CodeNoLeader && strings.Contains(reply.Message, "no coordinator responds"):
+	case reply.Code == wire.CodeNoLeader && phrase.NoCoordinator.OccursIn(reply.Message):
 		if slices.ContainsFunc(p.Clients, (*client.Client).HasConnected) {
 			return "; check the network, the coordinators' logs, and --addr or COHORT_ADDR"
 		}
 		return "; start a cluster with \"cohort dev\", or set --addr or COHORT_ADDR to the address of your cluster"
-	case reply.Code == wire.CodeConflict && strings.Contains(reply.Message, "has changed"):
+	case reply.Code == wire.CodeConflict && phrase.Changed.OccursIn(reply.Message):
 		return "; check the current state and try again"
-	case reply.Code == wire.CodeDenied && strings.Contains(reply.Message, "only an admin may override gates"):
+	case reply.Code == wire.CodeDenied && phrase.OverrideDenied.OccursIn(reply.Message):
 		return "; without TLS, set admin_token in the coordinators' configuration" +
 			"; with \"cohort dev\", the token is in its data directory, by default: --token-file " + server.DefaultDevDir + "/" + node.TokenFile
 	default:

@@ -3,6 +3,8 @@ package dataplane
 import (
 	"fmt"
 	"strings"
+
+	"cohort/dataplane/phrase"
 )
 
 // InputError is an error in the user's input, such as a data file, another data source or the job file. Its message is
@@ -22,10 +24,10 @@ func (e *InputError) Error() string {
 	var b strings.Builder
 	b.WriteString(e.File)
 	if e.Row > 0 {
-		fmt.Fprintf(&b, ", row %d", e.Row)
+		fmt.Fprintf(&b, "%s%d", phrase.RowSeparator, e.Row)
 	}
 	if e.Column != "" {
-		fmt.Fprintf(&b, ", column %q", e.Column)
+		b.WriteString(phrase.InColumn.Format(e.Column))
 	}
 	// Keep the message on one line: a quoted CSV header may contain line breaks.
 	return strings.NewReplacer("\n", " ", "\r", " ").Replace(b.String() + ": " + e.Text)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 	"cohort/dataplane/support/sleep"
@@ -152,7 +153,7 @@ func (c *yearCluster) exportLiveAnswers(context.Context) error {
 // loadNewData runs the pipeline with a gate that keeps the deployed version.
 func (c *yearCluster) loadNewData(ctx context.Context) error {
 	err := c.runPipeline(ctx, 0.999)
-	if err != nil && !strings.Contains(err.Error(), "does not pass its gates") {
+	if err != nil && !phrase.FailedGates.OccursIn(err.Error()) {
 		return err
 	}
 	return c.awaitServing(ctx)

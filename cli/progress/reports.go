@@ -5,6 +5,7 @@ import (
 
 	"cohort/cli/humanize"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // fractionDone returns a stage's progress from 0 to 1, averaged over its tasks' reports.
@@ -31,9 +32,9 @@ func furthestReport(reports []wire.Progress) (r wire.Progress, epochs int) {
 	}
 	epochs = int(r.Done * int64(r.Epochs) / r.Total)
 	switch r.Message {
-	case "validating":
+	case phrase.Validating:
 		epochs--
-	case "saving the weights":
+	case phrase.SavingWeights:
 		epochs = r.Epoch // early stopping may have ended the run before r.Epochs
 	}
 	return r, epochs

@@ -1,11 +1,11 @@
 package progress
 
 import (
-	"strings"
 	"time"
 
 	"cohort/cli/humanize"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // waitNoticeDelay is how long a job must wait before the reason is printed.
@@ -33,7 +33,7 @@ func (p *waitNotice) due(j wire.JobView, now time.Time) (reason string, ok bool)
 
 // waitsToStart reports whether a pending stage has not started yet, as opposed to waiting for a retry.
 func waitsToStart(s wire.StageView) bool {
-	return s.Reason == "" || strings.HasPrefix(s.Reason, "waits")
+	return s.Reason == "" || phrase.IsWaiting(s.Reason)
 }
 
 // reasonOf returns why no stage of a job is running, or "" if a stage is running. It uses the reason of the first stage

@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // failedOutputLines is how many lines of a failed command are printed.
@@ -19,7 +20,7 @@ const failedOutputLines = 10
 // nothing if the log is unavailable or the user may not see the output.
 func printFailedOutput(ctx context.Context, p *session.Session, api *client.Client, j wire.JobView) {
 	failed := slices.IndexFunc(j.Stages, func(s wire.StageView) bool {
-		return s.Kind == stagekind.Exec && strings.HasPrefix(j.Reason, "stage "+s.Name+" failed: ")
+		return s.Kind == stagekind.Exec && strings.HasPrefix(j.Reason, phrase.StageFailed.Format(s.Name, ""))
 	})
 	if p.Quiet || failed < 0 {
 		return

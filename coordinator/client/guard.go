@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -21,7 +22,7 @@ const (
 	maxProbeTimeout   = 20 * time.Second       // probe timeout on a congested line
 )
 
-var errUnresponsive = errors.New("accepts connections but does not respond")
+var errUnresponsive = errors.New("accepts connections but " + phrase.NoResponse.Format())
 
 // guard cancels a request if its coordinator shows no sign of life.
 type guard struct {

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // failures maps each address to the last error that a call got from that address.
@@ -41,7 +42,7 @@ func (f failures) unavailable(addrs []string) error {
 	list := strings.Join(silent, ", ")
 	switch {
 	case reason == "":
-		reason = "no coordinator responds: " + list
+		reason = phrase.NoCoordinator.Format(list)
 	case list != "":
 		reason += "; no response from " + list
 	}

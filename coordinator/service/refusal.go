@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // Refusal returns the error of a command that the state rejected, worded for users, or nil if the command succeeded.
@@ -62,7 +63,7 @@ var rewordings = []rewording{ //nolint:gochecknoglobals // never modified
 	newRewording(`^(version \d+ of model \S+) is what a rollback goes to$`, "$1 is the target of a rollback"),
 	newRewording(`^(".*") can't be the name of a model$`, "$1 is not a valid model name"),
 	newRewording(`^pipelines have registered versions of (model \S+), so it is not `, "pipelines have registered versions of $1, so it cannot be "),
-	newRewording(`only an admin may pass over gates: name the admin token`, "only an admin may override gates: pass the admin token"),
+	newRewording(`only an admin may pass over gates: name the admin token`, phrase.OverrideDenied.Format()+": pass the admin token"),
 	newRewording(`passing over gates needs a reason, which is kept$`, "overriding gates requires a reason, which is recorded in the model's history"),
 	newRewording(`, but in production is (.*): evaluate it again$`, ", but production now has $1: evaluate it again by running its job file"),
 	newRewording(`; it stays out until a person runs `, "; it is not deployed or promoted again until a user runs "),

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 )
 
 // Reject is a row that is not a valid event, or an event that is not used for training. It gives the row's location in
@@ -29,7 +30,7 @@ func (r Reject) Place() string {
 	if r.Column == "" {
 		return r.At
 	}
-	return fmt.Sprintf("%s, column %q", r.At, r.Column)
+	return r.At + phrase.InColumn.Format(r.Column)
 }
 
 // CompareRejects defines the canonical order of rejects: by location, then by column and reason. Numbers in locations

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"cohort/dataplane/phrase"
 )
 
 // Redacted is the placeholder for the ID of an erased student in file names and messages.
@@ -51,7 +53,7 @@ func (r *Redactor) Text(text string) string {
 	return r.redact(text, true)
 }
 
-var rowOfFile = regexp.MustCompile(`(?s)^(.*?)(, row \d+)(.*)$`)
+var rowOfFile = regexp.MustCompile(`(?s)^(.*?)(` + phrase.RowSeparator + `\d+)(.*)$`)
 
 // Place redacts the location of a row, such as "pupil-42.csv, row 17".
 func (r *Redactor) Place(place string) string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/lake"
+	"cohort/dataplane/phrase"
 )
 
 // rejectCounts counts the rejects of an extraction by column and kind.
@@ -30,7 +31,7 @@ func newRejectCounts() rejectCounts {
 
 func (f *rejectCounts) add(r lake.Reject) {
 	f.n++
-	if isEmpty(r.Reason) {
+	if phrase.MeansNoValue(r.Reason) {
 		f.empty[r.Column]++
 	} else {
 		f.wrong[r.Column]++
@@ -40,21 +41,6 @@ func (f *rejectCounts) add(r lake.Reject) {
 		k.text = "other reasons"
 	}
 	f.kinds[k]++
-}
-
-// isEmpty reports whether a reason means that there is no value: the text is empty, the JSON object
-// lacks the key, or the column is NULL.
-func isEmpty(reason string) bool {
-	if strings.HasPrefix(reason, `"" is `) || strings.HasPrefix(reason, "no field") || strings.HasPrefix(reason, "no value") {
-		return true
-	}
-	what, _, _ := strings.Cut(reason, ": ") // the text after the colon is advice
-	for _, end := range []string{" is empty", " is missing", " is null", " is NULL", " is not there"} {
-		if strings.HasSuffix(what, end) {
-			return true
-		}
-	}
-	return false
 }
 
 // withoutValue replaces the quoted value at the start of a reason with a placeholder, so that equal errors are counted

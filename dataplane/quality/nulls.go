@@ -3,6 +3,8 @@ package quality
 import (
 	"fmt"
 	"strings"
+
+	"cohort/dataplane/phrase"
 )
 
 // nullCount counts the empty values of a mapped column.
@@ -91,4 +93,4 @@ func (in *Input) countUnskilled() (rows int64) {
 	return rows
 }
 
-func (in *Input) unskilledReason() string { return in.Columns.Skill + " is empty" }
+func (in *Input) unskilledReason() string { return phrase.Empty.Format(in.Columns.Skill) }

@@ -8,6 +8,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/settings"
 )
 
@@ -173,7 +174,7 @@ func (f *Filter) Separate(events []dataplane.Event) (kept []dataplane.Event, rej
 // reject returns the reject for a quarantined event. It names the event by its id or time, never by
 // its student.
 func (f *Filter) reject(e *dataplane.Event, c cause) lake.Reject {
-	r := lake.Reject{At: "event " + e.ID, Column: "time", Reason: c.String()}
+	r := lake.Reject{At: phrase.Event.Format(e.ID), Column: "time", Reason: c.String()}
 	if e.ID == "" {
 		r.At = "an event without id, at " + f.formatTime(e.Time)
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"cohort/dataplane/phrase"
 )
 
 // Report describes a dataset, and says whether it has passed.
@@ -67,7 +69,7 @@ func (r *Report) summarize() {
 		}
 	}
 	r.OK = len(failed) == 0
-	r.Failure = strings.Join(failed, "; and ")
+	r.Failure = strings.Join(failed, phrase.CheckSeparator)
 }
 
 // Err returns nil if the dataset has passed. Otherwise the error wraps ErrFailed and says in one

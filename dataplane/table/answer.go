@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/literal"
@@ -109,7 +110,7 @@ func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fa
 		return false, "", m.emptyAnswer()
 	case c.Equals != "": // Equals names the answer key column
 		if key == "" {
-			return false, c.Equals + " is empty", nil
+			return false, phrase.Empty.Format(c.Equals), nil
 		}
 		return strings.EqualFold(value.ID(text), value.ID(key)), "", nil
 	case c.Right != "": // the job file defines its own words for right and wrong
@@ -160,7 +161,7 @@ func (m *Mapper) unknownGradeFault() *schema.Fault {
 
 // emptyAnswer returns the fault of a row without an answer.
 func (m *Mapper) emptyAnswer() *schema.Fault {
-	fault := m.fault(schema.FieldCorrect, "the answer is empty")
+	fault := m.fault(schema.FieldCorrect, "%s", phrase.Empty.Format("the answer"))
 	if !m.Rules.Before(schema.TimeRules) {
 		fault.Text += fmt.Sprintf(`: data.columns.correct: {column: %s, drop: [""]} leaves such rows out`, m.names[schema.FieldCorrect])
 	}

@@ -7,6 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table/literal"
 	"cohort/dataplane/table/schema"
@@ -18,7 +19,7 @@ import (
 func (m *Mapper) explain(fault *schema.Fault, v *schema.Values) string {
 	text := reword.Stored(fault.Text)
 	f := schema.Field(slices.Index(m.names[:], fault.Column)) // the field that is mapped to the fault's column, or -1
-	if strings.Contains(text, "number of fields than the header") {
+	if phrase.RaggedRow.OccursIn(fault.Text) {
 		return text + "; quote values that contain the separator. If the rows differ only after the mapped columns, " +
 			"remove the header row and set data.columns to positions, such as student: 1"
 	}

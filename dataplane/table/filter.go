@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
@@ -38,7 +39,7 @@ func (m *Mapper) SetFilters(filters []settings.Filter) {
 			listed:  slices.Concat(s.Keep, s.Drop),
 			matched: map[string]*bool{},
 			keep:    len(s.Keep) > 0,
-			reason:  s.Column + " is excluded by data.filter",
+			reason:  phrase.Filtered.Format(s.Column),
 		}
 		if f.field < 0 { // the column is not mapped, so it is read into the filter's own field
 			f.field = schema.FieldFilter + schema.Field(k)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
@@ -76,7 +77,8 @@ func (d *droppedAttempts) add(m *Mapper, v *schema.Values) {
 		return
 	}
 	order, _ := parseOrder(strings.TrimSpace(v[schema.FieldOrder]))
-	if strings.HasPrefix(dropReason, m.names[schema.FieldSkill]+" is ") {
+	skill := m.names[schema.FieldSkill]
+	if dropReason == phrase.Empty.Format(skill) || dropReason == phrase.Filtered.Format(skill) {
 		order = math.MaxInt64 // sort this row last among rows with the same time, which may be the same attempt with a valid skill
 	}
 	step := m.stepOf(d.seed, v)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
@@ -25,13 +26,12 @@ func IsMissing(listed []string, text string) bool {
 // keepMarkerAdvice is advice for users whose data has a real name, such as NA, that was read as a missing value.
 const keepMarkerAdvice = `data.columns.missing: [""] makes it a name`
 
-// emptyFault returns the fault for a missing required value. Its text begins with "NAME is empty", which package
-// quality relies on to count these faults.
+// emptyFault returns the fault for a missing required value.
 func (m *Mapper) emptyFault(f schema.Field, name string) *schema.Fault {
 	if marker := m.markers[f]; marker != "" && !m.Rules.Before(schema.TimeRules) {
-		return m.fault(f, "%s is empty: %q stands for a missing value, and %s", name, marker, keepMarkerAdvice)
+		return m.fault(f, "%s: %q stands for a missing value, and %s", phrase.Empty.Format(name), marker, keepMarkerAdvice)
 	}
-	return m.fault(f, "%s is empty", name)
+	return m.fault(f, "%s", phrase.Empty.Format(name))
 }
 
 // noteUnskilled records the missing-value marker that left the last row without a skill.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/literal"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/timeparse"
@@ -14,7 +15,7 @@ import (
 // because bounds cannot apply to ordinal numbers (1, 2, 3, …).
 func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 	if s == "" {
-		return 0, m.fault(schema.FieldTime, "the time is empty")
+		return 0, m.fault(schema.FieldTime, "%s", phrase.Empty.Format("the time"))
 	}
 	if m.Rules.Before(schema.FormRules) && !timeparse.IsPlainTime(s, m.c.TimeUnit) {
 		return 0, m.fault(schema.FieldTime, "the value is no time: want a number, or 2006-01-02 15:04:05")

@@ -2,8 +2,10 @@ package extract
 
 import (
 	"fmt"
+	"strconv"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
 )
@@ -34,15 +36,16 @@ func explainCaseVariants(read, attempts *table.Reader) (texts []string) {
 
 // explainCaseVariant describes a filter's first unmatched value that occurs in another letter case, or returns "".
 func explainCaseVariant(f table.UnmatchedFilter) string {
-	const advice = "Letter case matters in mapped columns and in values with digits: list the source's spelling, or remove the value"
+	const advice = " in mapped columns and in values with digits: list the source's spelling, or remove the value"
 	for _, listed := range f.Values {
 		found := f.Variants[listed]
 		switch {
 		case found == "":
 		case f.Field == schema.FieldStudent: // a message must not name students
-			return fmt.Sprintf("data.filter lists a student for column %q whose ID the rows have only in another letter case. %s", f.Column, advice)
+			return fmt.Sprintf("data.filter lists a student for column %q whose ID the rows have only in another letter case. %s",
+				f.Column, phrase.CaseMatters+advice)
 		default:
-			return fmt.Sprintf("data.filter lists %q for column %q, but the rows have only %q. %s", listed, f.Column, found, advice)
+			return phrase.CaseVariant.Format(strconv.Quote(listed), strconv.Quote(f.Column), strconv.Quote(found)) + advice
 		}
 	}
 	return ""

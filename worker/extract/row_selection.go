@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
 )
@@ -39,8 +40,8 @@ func warnOfUnmatchedFilters(read, attempts *table.Reader) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("no row has %d of the students that data.filter lists for column %q: check their spelling",
 				len(f.Values), f.Column))
 		default:
-			warnings = append(warnings, fmt.Sprintf("no row has %s, which data.filter lists for column %q: check the spelling, including upper and lower case",
-				quoteFirst(f.Values), f.Column))
+			unmatched := phrase.UnmatchedValues.Format(quoteFirst(f.Values), strconv.Quote(f.Column))
+			warnings = append(warnings, unmatched+": check the spelling, including upper and lower case")
 		}
 	}
 	return warnings

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 	"cohort/dkt"
 	"cohort/worker/task"
 )
@@ -137,7 +138,7 @@ func (m *monitor) reportStep(r dkt.StepReport, now time.Time) {
 		p.Loss = r.Loss
 	}
 	if r.Step == r.Steps {
-		p.Message = "validating"
+		p.Message = phrase.Validating
 	}
 	m.env.Progress(p)
 }

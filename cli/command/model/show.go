@@ -241,7 +241,10 @@ func (p *program) printSegments(e wire.Evaluation) error {
 
 // baselineHeader returns the column header for an evaluation's baseline.
 func baselineHeader(e wire.Evaluation) string {
-	return strings.ToUpper(strings.TrimPrefix(report.BaselineName(e), "the "))
+	if report.IsAgainstSkillMean(e) {
+		return "PER-SKILL MEAN"
+	}
+	return strings.ToUpper(report.BaselineName(e))
 }
 
 func measureRows(name string, a, b wire.Measures) [][]string {

@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -53,7 +54,7 @@ func (a *api) relay(w http.ResponseWriter, r *http.Request, id, path string) err
 	<-watched
 	if err != nil {
 		a.Logger.Debug("a relayed request failed", "to", id, "error", err)
-		return &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " does not respond to coordinator " + a.ID}
+		return &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + id + " " + phrase.NoResponse.Format() + " to coordinator " + a.ID}
 	}
 	return nil
 }

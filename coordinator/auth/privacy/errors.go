@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // HiddenError replaces an error that may name a student.
@@ -20,13 +21,13 @@ func ReadsRawData(k stagekind.Kind) bool {
 	return k == stagekind.Import || k == stagekind.Extract || k == stagekind.Compare
 }
 
-// errorIntro matches a prefix such as "stage import failed: " in a failure reason or an alert. The error that follows
+// errorIntro returns the pattern of a prefix such as "stage import failed: " in a failure reason or an alert. The error that follows
 // the prefix may quote raw data. "data" is the name of the stage that compares a reproduced dataset with the original.
-const errorIntro = `(stage (?:import|extract|data) (?:of job [\w.-]+ )?(?:failed|lost its worker)[^:"]*: )`
+func errorIntro() string { return "(" + phrase.StageErrorPattern(`(?:import|extract|data)`) + ")" }
 
 var (
-	errorInText = regexp.MustCompile(`(?s)` + errorIntro + `(.*)`)
-	errorInJSON = regexp.MustCompile(errorIntro + `((?:[^"\\]|\\.)*)`)
+	errorInText = regexp.MustCompile(`(?s)` + errorIntro() + `(.*)`)
+	errorInJSON = regexp.MustCompile(errorIntro() + `((?:[^"\\]|\\.)*)`)
 )
 
 // HideError replaces an error that may name a student with HiddenError. The text is a job's failure reason or an alert.
@@ -56,6 +57,6 @@ func HideStageError(status wire.Status, reason string) string {
 	if status == wire.Failed {
 		return HiddenError
 	}
-	const intro = "stage import "
+	intro := phrase.StageReason.Format(stagekind.Import, "")
 	return strings.TrimPrefix(HideError(intro+reason), intro)
 }

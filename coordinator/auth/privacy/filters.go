@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cohort/dataplane/mask"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/settings"
 )
 
@@ -111,16 +112,18 @@ func removeComments(n *yaml.Node) {
 	}
 }
 
+// fromQuote matches a part of a JSON string that begins with a quotation mark.
+const fromQuote = `\\"` + jsonCharacter + `*`
+
 // These patterns match the two warnings in which an import or an extraction quotes the values of a filter.
 var (
-	unmatchedInJSON   = regexp.MustCompile(`(no row has )\\"` + jsonCharacter + `*(, which data\.filter lists for column )`)
-	caseVariantInJSON = regexp.MustCompile(`(data\.filter lists )\\"` + jsonCharacter + `*( for column \\"` + jsonCharacter +
-		`*\\", but the rows have only )` + jsonCharacter + `*(\. Letter case matters)`)
+	unmatchedInJSON   = regexp.MustCompile(phrase.UnmatchedValues.Pattern(fromQuote, ""))
+	caseVariantInJSON = regexp.MustCompile(phrase.CaseVariant.Pattern(fromQuote, `(`+fromQuote+`\\")`, jsonCharacter+`*`))
 )
 
 // HideFilterWarningsInJSON removes the values of filters from every warning in a JSON document. Operators need the values to
 // correct the filter, so the stored results keep them.
 func HideFilterWarningsInJSON(document []byte) []byte {
-	document = unmatchedInJSON.ReplaceAll(document, []byte(`${1}\"`+mask.Redacted+`\"${2}`))
-	return caseVariantInJSON.ReplaceAll(document, []byte("${1}a value${2}another spelling${3}"))
+	document = unmatchedInJSON.ReplaceAll(document, []byte(phrase.UnmatchedValues.Format(`\"`+mask.Redacted+`\"`, "")))
+	return caseVariantInJSON.ReplaceAll(document, []byte(phrase.CaseVariant.Format("a value", "${1}", "another spelling")))
 }

@@ -8,18 +8,14 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/phrase"
 )
 
-const (
-	// unknownFormat replaces the reason why a file was skipped, because the original reason quotes the end of the
-	// file's name.
-	unknownFormat = "the format is not supported"
-	// skippedParts is the prefix of the read_as entry that lists the archive members or sheets that were not read.
-	skippedParts = "without the "
-)
+// unknownFormat replaces the reason why a file was skipped, because the original reason quotes the end of the file's name.
+const unknownFormat = "the format is not supported"
 
 // rowOfFile matches the rest of a row's location after the file name, such as ", row 7".
-var rowOfFile = regexp.MustCompile(`^, (row|line) \d+(, (question|column) ".*")?$`)
+var rowOfFile = regexp.MustCompile("^" + phrase.AfterFilePattern() + "$")
 
 // HideLocation removes the location of skipped data if the location may name a student. It keeps only a row number in the
 // uploaded file or an offset in a Kafka topic. Other locations are unsafe, because a table's key can contain the
@@ -37,7 +33,7 @@ func HideLocation(l wire.LeftOut, s *wire.ExtractSettings) wire.LeftOut {
 // HideForm removes the names of files and sheets from an entry of a result's read_as list, which describes how the
 // input was read.
 func HideForm(form string) string {
-	if strings.HasPrefix(form, skippedParts) {
+	if strings.HasPrefix(form, phrase.SkippedParts) {
 		return "without some files or sheets"
 	}
 	return form
@@ -64,8 +60,8 @@ func RedactResult(r *mask.Redactor, result json.RawMessage) json.RawMessage {
 		}
 		return l
 	}, func(form string) string {
-		if names, ok := strings.CutPrefix(form, skippedParts); ok {
-			return skippedParts + r.Name(names)
+		if names, ok := strings.CutPrefix(form, phrase.SkippedParts); ok {
+			return phrase.SkippedParts + r.Name(names)
 		}
 		return form
 	})

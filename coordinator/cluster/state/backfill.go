@@ -57,7 +57,7 @@ func (t *tx) stopBackfill(c wire.StopBackfill) (string, *wire.Error) {
 	case b.Status.Final():
 		return "", refuseWith(wire.CodeConflict, "backfill %s is %s already", b.ID, b.Status)
 	case c.CheckIndex != 0 && c.CheckIndex != b.ModifyIndex:
-		return "", refuseWith(wire.CodeConflict, "backfill %s has changed: its index is %d, not %d", b.ID, b.ModifyIndex, c.CheckIndex)
+		return "", refuseStaleIndex("backfill "+b.ID, b.ModifyIndex, c.CheckIndex)
 	}
 	reason := c.Reason
 	if reason == "" {

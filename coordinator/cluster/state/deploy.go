@@ -42,7 +42,7 @@ func (t *tx) checkDeployment(model string, checkIndex uint64) (*wire.Deployment,
 	case d == nil:
 		return nil, refuseWith(wire.CodeNotFound, "model %q is not deployed", model)
 	case checkIndex != 0 && checkIndex != d.ModifyIndex:
-		return nil, refuseWith(wire.CodeConflict, "deployment %s has changed: its index is %d, not %d", model, d.ModifyIndex, checkIndex)
+		return nil, refuseStaleIndex("deployment "+model, d.ModifyIndex, checkIndex)
 	}
 	return d, nil
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -15,7 +16,7 @@ func (t *tx) retrainModel(c wire.RetrainModel) (string, *wire.Error) {
 	case v == nil:
 		return "", refuseUnknownVersion(c.Model, c.Version)
 	case v.Remaining == nil || v.ModifyIndex != c.CheckIndex:
-		return "", refuseWith(wire.CodeConflict, "the remaining training data of version %d of model %s has changed", c.Version, c.Model)
+		return "", refuseChanged(fmt.Sprintf("the remaining training data of version %d of model %s", c.Version, c.Model), "")
 	}
 	if open := retrainingJob(t, c.Model); open != "" {
 		return "", refuseWith(wire.CodeConflict, "job %s is already retraining model %s", open, c.Model)

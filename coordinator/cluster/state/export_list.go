@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/phrase"
 )
 
 // ExportList selects the exports for erasure certificates. One list serves any number of students.
@@ -31,7 +32,7 @@ var numberInPath = regexp.MustCompile(`[0-9]+`)
 // seriesKeyOf ignores the parts of an export that change with each run: the dataset, and the job ID and dates in a file's path.
 func seriesKeyOf(e wire.Export) seriesKey {
 	key := seriesKey{pipeline: e.Pipeline, place: e.Location, actor: e.Actor}
-	key.content, _, _ = strings.Cut(e.Content, " of dataset ")
+	key.content, _, _ = strings.Cut(e.Content, phrase.OfDataset)
 	if scheme, rest, isURL := strings.Cut(e.Location, "://"); isURL {
 		bucket, path, _ := strings.Cut(rest, "/")
 		path = strings.ReplaceAll(path, e.Job, "*")

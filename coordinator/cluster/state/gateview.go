@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // ShortenGates replaces the details of a job's failed gates in a reason with their summaries. Reasons that were stored below
@@ -16,9 +17,8 @@ func (v *View) ShortenGates(job, reason string) string {
 	if !ok {
 		return reason
 	}
-	const lead = "does not pass its gates: " // see checkGates
 	_, details := wire.FailedGates(e.Gates)
-	return strings.Replace(reason, lead+details, lead+e.SummarizeFailedGates(), 1)
+	return strings.Replace(reason, phrase.FailedGates.Format(details), phrase.FailedGates.Format(e.SummarizeFailedGates()), 1)
 }
 
 // HasBaselineWeights reports whether a candidate is known to have its baseline's weights. An erasure replaces both hashes with

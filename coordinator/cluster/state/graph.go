@@ -3,6 +3,7 @@ package state
 import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/phrase"
 )
 
 // A job's graph is updated incrementally. When a stage finishes, it decrements the wait counts of its dependents.
@@ -274,7 +275,7 @@ func (t *tx) failStage(j *wire.Job, s *wire.Stage, failed *wire.Task) {
 		t.stopTasks(s, "another task of the stage failed")
 	}
 	if !isPart {
-		t.endJob(j, wire.Failed, "stage "+s.Name+" failed: "+failed.Error)
+		t.endJob(j, wire.Failed, phrase.StageFailed.Format(s.Name, failed.Error))
 	}
 }
 
@@ -300,7 +301,7 @@ func (t *tx) advanceJob(id string) {
 			updated.Status = wire.Running
 		}
 		if s := firstRecord[wire.Stage](t.Txn, tableStages, "ready", id); s != nil {
-			updated.Reason = "stage " + s.Name + " " + s.Reason
+			updated.Reason = phrase.StageReason.Format(s.Name, s.Reason)
 		}
 	}
 	if updated.Status != j.Status || updated.Reason != j.Reason {

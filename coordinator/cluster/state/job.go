@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/phrase"
 )
 
 // submitJob stores a user's job with its stages and tasks, and applies the deploy settings that were submitted with it.
@@ -110,7 +111,7 @@ func (t *tx) stopJob(c wire.StopJob) (string, *wire.Error) {
 
 // refuseStale returns the error for a command whose CheckIndex does not match the job.
 func refuseStale(j *wire.Job, checkIndex uint64) *wire.Error {
-	return refuseWith(wire.CodeConflict, "job %s has changed: its index is %d, not %d", j.ID, j.ModifyIndex, checkIndex)
+	return refuseStaleIndex("job "+j.ID, j.ModifyIndex, checkIndex)
 }
 
 // endJob sets a job's final status, and stops its unfinished stages and tasks.
@@ -151,7 +152,7 @@ func defaultWaitReason(s *wire.Stage, level int) string {
 	if level < featurelevel.ReplicaWaits {
 		described.Resources.Cores = 1 // earlier releases mention free cores for every stage
 	}
-	return "waits for " + describeWorker(&described)
+	return phrase.WaitsFor + describeWorker(&described)
 }
 
 // describeWorker returns a human-readable description of the worker that a stage needs.

@@ -99,7 +99,7 @@ func (t *tx) checkModel(name string, checkIndex uint64) (*wire.Model, *wire.Erro
 	case m == nil:
 		return nil, refuseWith(wire.CodeNotFound, "no model %q", name)
 	case checkIndex != 0 && checkIndex != m.ModifyIndex:
-		return nil, refuseWith(wire.CodeConflict, "model %s has changed: its index is %d, not %d", name, m.ModifyIndex, checkIndex)
+		return nil, refuseStaleIndex("model "+name, m.ModifyIndex, checkIndex)
 	}
 	return m, nil
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -84,7 +85,7 @@ func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
 	}
 	// A new version has ModifyIndex 0, so this also checks that the command expected no existing version.
 	if v.ModifyIndex != c.CheckIndex {
-		return "", refuseWith(wire.CodeConflict, "version %d of model %s has changed", c.Version, m.Name)
+		return "", refuseChanged(fmt.Sprintf("version %d of model %s", c.Version, m.Name), "")
 	}
 
 	t.putModel(*m, func(m *wire.Model) {

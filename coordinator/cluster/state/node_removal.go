@@ -49,7 +49,7 @@ func (t *tx) removeNodes(c wire.RemoveNodes) (string, *wire.Error) {
 		case n.Status != wire.NodeDown:
 			return "", refuseWith(wire.CodeConflict, "worker %s is %s, so no worker was removed: stop it, and wait until it is down", id, n.Status)
 		case c.DownBefore != 0 && !isAbsent(n, c.DownBefore):
-			return "", refuseWith(wire.CodeConflict, "worker %s has changed, so no worker was removed", id)
+			return "", refuseChanged("worker "+id, ", so no worker was removed")
 		}
 		t.remove(tableNodes, n)
 	}

@@ -28,7 +28,7 @@ func (t *tx) checkSchedule(name string, checkIndex uint64) (*wire.Schedule, *wir
 		return nil, refuseWith(wire.CodeNotFound, "no schedule %s", name)
 	}
 	if checkIndex != 0 && checkIndex != s.ModifyIndex {
-		return nil, refuseWith(wire.CodeConflict, "schedule %s has changed: its index is %d, not %d", name, s.ModifyIndex, checkIndex)
+		return nil, refuseStaleIndex("schedule "+name, s.ModifyIndex, checkIndex)
 	}
 	return s, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // Store holds the state. Raft calls Apply and Restore from one goroutine; all other methods may
@@ -149,4 +150,14 @@ func wakesLeader(command wire.Number) bool {
 // part of the state and of its hash, so it must not change. service.Refusal rewords such messages for users.
 func refuseWith(code wire.Code, format string, args ...any) *wire.Error {
 	return &wire.Error{Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+// refuseChanged rejects a command because its subject changed after the client had read it. The details end the message.
+func refuseChanged(subject, details string) *wire.Error {
+	return refuseWith(wire.CodeConflict, "%s%s", phrase.Changed.Format(subject), details)
+}
+
+// refuseStaleIndex rejects a command whose check-and-set index is not the index of its subject.
+func refuseStaleIndex(subject string, index, checkIndex uint64) *wire.Error {
+	return refuseChanged(subject, fmt.Sprintf(": its index is %d, not %d", index, checkIndex))
 }

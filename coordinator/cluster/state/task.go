@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/phrase"
 )
 
 // TaskID returns the id of a stage's task with the given index, counted from 0.
@@ -350,7 +351,7 @@ func (t *tx) returnToPending(task *wire.Task, s *wire.Stage, cause wire.Cause, t
 		}
 	}
 
-	reason := "lost its worker (" + string(cause) + ")"
+	reason := phrase.LostWorker.Format() + " (" + string(cause) + ")"
 	if task.Recalled != "" {
 		reason = task.Recalled
 	} else if text != "" {

@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // The CLI, the web UI and MLflow all show these fields, so that no client interprets a job's result in its own way.
@@ -53,7 +54,7 @@ func explainUnreleased(v *state.View, j *wire.JobView, result wire.ResultSummary
 		return ""
 	}
 	if failed := e.SummarizeFailedGates(); failed != "" {
-		return fmt.Sprintf("%s@%d does not pass its gates: %s", e.Model, result.Version, failed)
+		return fmt.Sprintf("%s@%d %s", e.Model, result.Version, phrase.FailedGates.Format(failed))
 	}
 	return ""
 }

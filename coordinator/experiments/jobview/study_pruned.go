@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/cluster/tuning"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 	"cohort/dkt/tune"
 )
 
@@ -29,7 +30,7 @@ func markPrunedTrials(trials []wire.TrialView, study *wire.Stage, settings wire.
 			trial.Status = wire.Stopped
 		default:
 			trial.Status = wire.Pending
-			trial.Reason = "waits for other trials"
+			trial.Reason = phrase.WaitsFor + "other trials"
 		}
 	}
 }

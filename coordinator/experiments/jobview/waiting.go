@@ -3,6 +3,7 @@ package jobview
 import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // explainJobWait returns a better reason than the stored reason why no stage of a job works, or "". ready is its first ready stage.
@@ -24,10 +25,10 @@ func explainJobWait(v *state.View, w *state.Watch, j *wire.Job, ready *wire.Stag
 func waitReason(v *state.View, s *wire.Stage) string {
 	for _, dependency := range s.After {
 		if before, ok := v.Stage(nil, s.Job, dependency); !ok || before.Status != wire.Done {
-			return "waits for stage " + dependency
+			return phrase.WaitsFor + "stage " + dependency
 		}
 	}
-	return "waits for its parts"
+	return phrase.WaitsFor + "its parts"
 }
 
 // extendReason returns a stage, or a copy whose reason names the owner of the reservation if the stage is held back.

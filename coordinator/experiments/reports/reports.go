@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/support/lru"
 )
@@ -220,7 +221,7 @@ func intervalOf(test, first *summary) (*wire.AUCInterval, error) {
 	case first.fault != nil:
 		return nil, fmt.Errorf("for the first run, %w", first.fault)
 	case test.answers != first.answers:
-		return nil, errors.New("tested on different answers")
+		return nil, errors.New(phrase.DifferentAnswers)
 	}
 	difference, low, high, err := test.influence.Difference(first.influence)
 	if err != nil {

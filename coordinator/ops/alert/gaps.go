@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 )
 
 // explainGap rewrites the problem of a job that needs source.accept_gap, because a retry would fail again. The command is in the
@@ -14,9 +15,9 @@ func explainGap(j *wire.Job, f *problem) {
 	case strings.Contains(j.Reason, wire.AdviceAfterGap):
 		f.todo = `Until the gap is accepted, each run stores the new records and then fails. See "cohort docs stored-answers"`
 	case strings.Contains(j.Reason, wire.AdviceAfterChangedSource): // the rest of this error may identify students
-		f.text = fmt.Sprintf("job %s failed and stored nothing: its source no longer matches the stored answers, for example because a "+
+		f.text = fmt.Sprintf("%s and stored nothing: its source no longer matches the stored answers, for example because a "+
 			"topic was recreated, a database was restored, an export was corrected or the job file was edited. %s",
-			j.ID, wire.AdviceAfterChangedSource)
+			phrase.JobFailed.Format(j.ID), wire.AdviceAfterChangedSource)
 		f.todo = fmt.Sprintf(`First check the cause with "cohort job status %s"`, j.ID)
 	}
 }

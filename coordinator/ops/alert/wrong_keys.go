@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"cohort/dataplane/phrase"
 )
 
 // summarizeWrongKeys replaces the problems of each model's items by one problem that lists the items. It keeps all other
@@ -29,7 +31,7 @@ func summarizeWrongKeys(sorted []problem) (summarized []problem) {
 // describeWrongKeys counts the items of a model, and names the first few.
 func describeWrongKeys(model string, items []string) string {
 	if len(items) == 1 {
-		return fmt.Sprintf("item %s of model %s probably has a wrong answer key", shortenLine(items[0]), model)
+		return phrase.WrongKey.Format(shortenLine(items[0]), model)
 	}
 	var names []string
 	for _, item := range items[:min(maxDescribed, len(items))] {
@@ -39,7 +41,7 @@ func describeWrongKeys(model string, items []string) string {
 	if more := len(items) - len(names); more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Sprintf("%d items of model %s probably have a wrong answer key: %s", len(items), model, list)
+	return phrase.WrongKeys.Format(len(items), model) + ": " + list
 }
 
 // plainItem matches the item names that are safe to paste into a shell. Clients choose the names of live items.

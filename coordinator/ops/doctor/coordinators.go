@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/ops/metrics/machine"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/bytesize"
 )
 
@@ -118,7 +119,7 @@ func checkCoordinators(all []checkup) []Finding {
 // coordinators that relayed it.
 func describeLost(u checkup) string {
 	reply, isReply := errors.AsType[*wire.Error](u.err)
-	isRelayFailure := isReply && strings.Contains(reply.Message, "does not respond")
+	isRelayFailure := isReply && phrase.NoResponse.OccursIn(reply.Message)
 	if isRelayFailure || errors.Is(u.err, context.DeadlineExceeded) {
 		return u.id + " does not respond"
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/source/files"
 )
@@ -97,8 +97,7 @@ func (b *blobRedactor) rewriteRejects(ctx context.Context, hash string) (string,
 	err := lake.ReadRejects(ctx, b.blobs, hash, func(r lake.Reject) error {
 		// Do not redact the locations of quarantined events. The validate stage writes them unredacted, so a rerun
 		// could recreate the very blob that was erased.
-		isEvent := strings.HasPrefix(r.At, "event ") && !strings.Contains(r.At, ", row ")
-		if at := b.names.Place(r.At); at != r.At && !isEvent {
+		if at := b.names.Place(r.At); at != r.At && !phrase.IsEventLocation(r.At) {
 			r.At = at
 			b.holding[hash] = true
 		}

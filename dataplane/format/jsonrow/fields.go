@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/schema"
 )
 
@@ -133,7 +134,7 @@ func CompositeFault(f schema.Field, name string) *schema.Fault {
 
 // MissingFault returns the fault for a column that is missing from an object.
 func MissingFault(name string, object map[string]any) *schema.Fault {
-	text := fmt.Sprintf("no field %q", name)
+	text := phrase.NoField.Format(name)
 	if near := schema.NearestName(name, ObjectKeys(object)); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/schema"
 )
 
@@ -157,7 +158,7 @@ func (t *pgTarget) column(field, name string) (int, error) {
 	if k := slices.Index(names, name); k >= 0 {
 		return k, nil
 	}
-	text := "no such column, for " + field
+	text := phrase.NoColumn.Format(field)
 	if near := schema.NearestName(name, names); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}

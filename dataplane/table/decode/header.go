@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
@@ -58,7 +59,7 @@ func (f *File) lacksHeader(first []string, names [schema.NumFields]string) bool 
 func (f *File) position(key, name string, width int) ([]int, error) {
 	k, err := strconv.Atoi(name)
 	if err != nil || k < 1 || k > width {
-		text := fmt.Sprintf("no such column, for %s: the first row has %d fields", key, width)
+		text := phrase.NoColumn.Format(key) + fmt.Sprintf(": the first row has %d fields", width)
 		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: text}
 	}
 	return []int{k - 1}, nil
@@ -75,8 +76,8 @@ func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 			advice = "insert a row with column names"
 		}
 		// The first row may hold student data, so this error does not list it.
-		text := fmt.Sprintf("no such column, for %s. The first row has %d fields, which do not look like column names. If the "+
-			"file has no header, %s", key, len(header), advice)
+		text := phrase.NoColumn.Format(key) + fmt.Sprintf(". The first row has %d fields, which do not look like column names. If the "+
+			"file has no header, %s", len(header), advice)
 		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: text}
 	}
 	return []int{k}, err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 )
 
 // explainCorruption replaces the error of a row if the row comes from a compressed file that is corrupt. A checksum follows
@@ -18,7 +19,7 @@ func explainCorruption(ctx context.Context, files []File, err error) error {
 	if !isInput {
 		return err
 	}
-	name, _, hasPlace := strings.Cut(input.File, placeSeparator)
+	name, _, hasPlace := strings.Cut(input.File, phrase.RowSeparator)
 	if !hasPlace && input.Row == 0 {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/schema"
 )
 
@@ -51,5 +52,5 @@ func (t *tableDecoder) widthFault() *schema.Fault {
 	if t.minWidth > 0 {
 		return &schema.Fault{Text: "the row has too few fields for the mapped columns, which need " + strconv.Itoa(t.minWidth)}
 	}
-	return &schema.Fault{Text: "the row has another number of fields than the header, which has " + strconv.Itoa(t.width)}
+	return &schema.Fault{Text: phrase.RaggedRow.Format(t.width)}
 }

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
@@ -184,7 +185,7 @@ func LooseName(name string) string {
 // NoColumn returns the error for a missing column. key is the job file key that names the column, and header lists the
 // columns that the file has.
 func NoColumn(file, key, name string, header []string) error {
-	text := fmt.Sprintf("no such column, for %s", key)
+	text := phrase.NoColumn.Format(key)
 	if near := schema.NearestName(name, header); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}

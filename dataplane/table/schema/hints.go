@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"cohort/dataplane"
+	"cohort/dataplane/phrase"
 )
 
 // OptionalHint returns a sentence to append to the "no such column" error for a key from FieldKeys. The sentence starts
@@ -17,7 +18,7 @@ func OptionalHint(key string) string {
 
 // IsMissingItem reports whether an error says that a file has no item column.
 func IsMissingItem(err *dataplane.InputError) bool {
-	return strings.HasPrefix(err.Text, "no such column, for "+FieldKeys()[FieldItem])
+	return strings.HasPrefix(err.Text, phrase.NoColumn.Format(FieldKeys()[FieldItem]))
 }
 
 // EndSentence adds a full stop, unless the text ends in a question mark.

@@ -7,6 +7,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/logtest"
 )
@@ -24,7 +25,7 @@ func CheckTexts(t *testing.T, read func(rows [][]string, r *table.Reader) error)
 	if d := gocmp.Diff(logtest.EventsAsWritten(), got); d != "" {
 		t.Error(d)
 	}
-	if d := r.Stats.Dropped; len(d) != 1 || d[0].Reason != "skill is empty" || d[0].Rows != 2 {
+	if d := r.Stats.Dropped; len(d) != 1 || d[0].Reason != phrase.Empty.Format("skill") || d[0].Rows != 2 {
 		t.Errorf("%+v", d)
 	}
 	if d := gocmp.Diff([]string{"user", "user", "correct", "at"}, columns); d != "" {
