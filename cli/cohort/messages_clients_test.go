@@ -27,7 +27,6 @@ func TestLint_ClientsMatchOnlyMessagesThatTheServerSends(t *testing.T) {
 		phrase.WrongKeys.Format(3, "algebra"),
 		phrase.JobFailed.Format("nightly-4"),
 		phrase.StageFailed.Format("register", "version 2 of model algebra "+phrase.FailedGates.Format("auc")),
-		phrase.DifferentAnswers,
 		string(wire.RolledBack), // a status
 	}
 	notMessages := []string{

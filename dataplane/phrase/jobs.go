@@ -39,6 +39,3 @@ const (
 	WrongKey  Template = "item %s of model %s probably has a wrong answer key"
 	WrongKeys Template = "%d items of model %s probably have a wrong answer key"
 )
-
-// DifferentAnswers is the reason why two runs have no paired comparison. The web UI shows a note for it.
-const DifferentAnswers = "tested on different answers"

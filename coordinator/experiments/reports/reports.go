@@ -19,7 +19,6 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/phrase"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/support/lru"
 )
@@ -221,7 +220,7 @@ func intervalOf(test, first *summary) (*wire.AUCInterval, error) {
 	case first.fault != nil:
 		return nil, fmt.Errorf("for the first run, %w", first.fault)
 	case test.answers != first.answers:
-		return nil, errors.New(phrase.DifferentAnswers)
+		return nil, errors.New("tested on different answers")
 	}
 	difference, low, high, err := test.influence.Difference(first.influence)
 	if err != nil {
