@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import io
-import json
 import subprocess
 import tempfile
 import unittest
@@ -22,14 +21,15 @@ class Case(NamedTuple):
     name: str
     keys: dict[str, Any]
     events_name: str
-    warning: str = ""
+    warning: str = ""  # part of a warning about the job file
+    notice: str = ""  # the code of a notice
 
 
 TRAINING = {"kind": "train", "model": {"kind": "rekt"}, "train": {"epochs": 1}}
 LOOKUP = {"file": "topics.csv", "on": "problem_id", "take": ["topic"]}
 CASES = [
     Case("no-items", {**TRAINING, "data": {"events": "no-items.csv"}}, "no-items.csv", "the model reads skills only"),
-    Case("gaps", {**TRAINING, "data": {"events": "gaps.csv"}}, "gaps.csv"),
+    Case("gaps", {**TRAINING, "data": {"events": "gaps.csv"}}, "gaps.csv", notice="left_out"),
     Case(
         "ignored-key", {"kind": "import", "data": {"events": "gaps.csv"}, "train": {"epochs": 2}}, "gaps.csv", "train"
     ),
@@ -68,10 +68,10 @@ class SameAsCLITest(unittest.TestCase):
     def run_in_cli(self, path: Path) -> tuple[Any, str]:
         """Return the finished job, and the messages."""
         address = self.client._transport.addresses[0]
-        command = [find_binary(), "job", "run", str(path), "--addr", address, "-o", "json"]
+        command = [find_binary(), "job", "run", str(path), "--addr", address]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
-        return self.client.job(json.loads(done.stdout)["id"]), done.stderr
+        return self.client.job(path.stem), " ".join((done.stdout + done.stderr).split())
 
     def run_in_python(self, path: Path) -> tuple[Any, str]:
         """Return the finished job, and the messages."""
@@ -87,11 +87,20 @@ class SameAsCLITest(unittest.TestCase):
                 path.write_text(yaml.safe_dump({"name": case.name, **case.keys}))
                 got, python_says = self.run_in_python(path)
                 want, cli_says = self.run_in_cli(path)
+                self.assertNotEqual(got["id"], want["id"])
                 self.assertEqual(self.settings_of(got), self.settings_of(want))
                 self.assertEqual(yaml.safe_load(got["spec"])["data"]["events_name"], case.events_name)
                 self.assertEqual(got["result"]["dataset"], want["result"]["dataset"])
                 self.assertIn(case.warning, python_says)
                 self.assertIn(case.warning, cli_says)
+                notices = got.get("notices", [])
+                self.assertEqual(notices, want.get("notices", []))
+                if case.notice:
+                    self.assertIn(case.notice, [notice["code"] for notice in notices])
+                for notice in notices:
+                    self.assertEqual(python_says.count(notice["text"]), 1, python_says)
+                    for part in notice["text"].split("; "):  # the CLI prints each warning on a line of its own
+                        self.assertIn(part, cli_says)
 
     def settings_of(self, job: Any) -> object:
         """Return a job's file without defaults, because only the CLI writes them."""
