@@ -49,7 +49,7 @@ func SplitResult(text json.RawMessage) (fields RawResult) {
 func DecodeResult(text json.RawMessage) JobResult { return SplitResult(text).Decode() }
 
 // resultFields maps the JSON names of JobResult and ResultSummary to the indexes of their fields.
-var resultFields = map[reflect.Type]map[string][]int{
+var resultFields = map[reflect.Type]map[string][]int{ //nolint:gochecknoglobals // only read
 	reflect.TypeFor[JobResult]():     indexJSONFields(reflect.TypeFor[JobResult]()),
 	reflect.TypeFor[ResultSummary](): indexJSONFields(reflect.TypeFor[ResultSummary]()),
 }
