@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -116,6 +117,50 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	run("alert", "silence", "--label", "colour=red", "--for", "1h", "--reason", "x").expect(t, 1, `label "colour" is unknown`)
 	run("alert", "silence", "--all", "--for", "1000h", "--reason", "x").expect(t, 1, "is 720 hours")
 	scrape(t, "http://"+http+"/metrics", `cohort_alerts{rule="idle",status="acknowledged"} 1`, "cohort_raft_leader 1")
+}
+
+// Two rules watch one condition. The silenced rule has the shorter delay, so its notification would arrive first.
+func TestSilence_StopsWebhookUntilItEnds(t *testing.T) {
+	t.Parallel()
+	rules := make(chan string, 10)
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var message struct{ Alert wire.Alert }
+		if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
+			t.Errorf("decode the notification: %v", err)
+		}
+		rules <- message.Alert.Rule
+	}))
+	t.Cleanup(hook.Close)
+	addr := porttest.Address(t)
+	background(t, "coordinator", "--config", write(t, "c.yaml", fmt.Sprintf(`id: c
+data_dir: %s
+http: %s
+raft: 127.0.0.1:0
+gossip: %s
+stream: %s
+alerts:
+  receivers: [{name: hook, kind: webhook, url: '%s'}]
+  keep_defaults: false
+  rules: [{name: muted, when: stage-waiting, for: 1s}, {name: loud, when: stage-waiting, for: 3s}]
+`, t.TempDir(), addr, porttest.Address(t), porttest.Address(t), hook.URL)))
+	run := func(args ...string) outcome {
+		t.Helper()
+		return cohort(t, "", nil, append(args, "--addr", addr)...)
+	}
+	expectNotification := func(want string) {
+		t.Helper()
+		poll.Until(t, "a notification", func() bool { return len(rules) > 0 })
+		if got := <-rules; got != want {
+			t.Fatalf("got a notification of the rule %q, want %q", got, want)
+		}
+	}
+	poll.Until(t, "the coordinator", func() bool { return run("alert", "list").code == 0 })
+	silence := run("alert", "silence", "muted", "--for", "1h", "--reason", "maintenance")
+	silence.expect(t, 0, "")
+	run("job", "run", "-d", write(t, "job.yaml", "name: waits\nkind: graph\nstages: [{name: a, kind: noop}]\n")).expect(t, 0, "")
+	expectNotification("loud")
+	run("alert", "silence", "--end", strings.TrimSpace(silence.out)).expect(t, 0, "")
+	expectNotification("muted")
 }
 
 func scrape(t *testing.T, url string, parts ...string) {

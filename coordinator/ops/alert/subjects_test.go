@@ -90,3 +90,39 @@ func TestTokenExpiring_IgnoresTokensThatAreMeantToExpire(t *testing.T) {
 	w.after(100 * day)
 	w.expect("token-expiring map[] 1")
 }
+
+func TestDismissal_AcknowledgesIncidentOnceAllJobsAreDismissed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("w1")
+	fail := func(id, name string) {
+		w.run(wire.Job{ID: id, Name: name}, stagekind.Noop, wire.CauseFatal, "broken")
+		w.after(time.Second)
+	}
+	dismiss := func(id string) {
+		w.must(wire.CmdMarkJob, wire.MarkJob{Job: id, Dismissed: new(true)})
+		w.after(time.Second)
+	}
+	expect := func(when string, status wire.AlertStatus, run string) {
+		t.Helper()
+		a := w.s.Read().OpenAlerts(nil)[0]
+		if a.Status != status {
+			t.Errorf("%s: status = %q, want %q", when, a.Status, status)
+		}
+		if a.Labels["run"] != run {
+			t.Errorf("%s: label run = %q, want %q", when, a.Labels["run"], run)
+		}
+		if changes := w.look(); changes != 0 {
+			t.Errorf("%s: another evaluation changed %d incidents, want 0", when, changes)
+		}
+	}
+	fail("a-1", "a")
+	fail("a-2", "a")
+	fail("b-1", "b")
+	dismiss("a-2")
+	expect("one name is dismissed", wire.AlertFiring, "b-1")
+	dismiss("b-1")
+	expect("both names are dismissed", wire.AlertAcknowledged, "")
+	fail("c-1", "c")
+	expect("another job has failed", wire.AlertFiring, "c-1")
+}
