@@ -213,7 +213,7 @@ func TestBackfill_CanBeStopped(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 	b := show(t, url, "s").Backfills[0]
-	if b.Status != wire.Stopped || b.Reason != "stopped by ann" || b.Running != 0 || b.Failed != 1 {
+	if b.Status != wire.Stopped || b.Reason != "stopped by ann" || b.Running != 0 || b.Stopped != 1 {
 		t.Errorf("got %+v", b)
 	}
 }

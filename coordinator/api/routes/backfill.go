@@ -73,6 +73,9 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	if b.From, err = cron.Moment(q.From, zone); err != nil {
 		return nil, service.Invalid("from: %v", err)
 	}
+	if q.To == "" { // a client's clock may be ahead
+		q.To = time.Now().In(zone).Format(time.RFC3339)
+	}
 	if b.To, err = cron.Moment(q.To, zone); err != nil {
 		return nil, service.Invalid("to: %v", err)
 	}

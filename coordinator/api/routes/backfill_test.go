@@ -90,3 +90,19 @@ func TestBackfill_IsRejectedIfItsRunsCannotStart(t *testing.T) {
 		t.Errorf("got %v, want an error that names score.to", err)
 	}
 }
+
+func TestPlanBackfill_EndsNowIfToIsEmpty(t *testing.T) {
+	b := newBench(t)
+	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: nightly}); err != nil {
+		t.Fatal(err)
+	}
+	before := time.Now().Truncate(time.Second)
+	q := wire.BackfillRequest{From: before.AddDate(0, 0, -3).Format(time.DateOnly), Parallel: 1}
+	plan, err := b.api.PlanBackfill(t.Context(), "nightly", q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if end := time.UnixMilli(plan.To); end.Before(before) || end.After(time.Now()) {
+		t.Errorf("the range ends at %v, want the time of the request, %v", end, before)
+	}
+}

@@ -37,6 +37,7 @@ func (t *tx) putBackfill(c wire.PutBackfill) (string, *wire.Error) {
 	b.Started = 0
 	b.Done = 0
 	b.Failed = 0
+	b.Stopped = 0
 	b.Status = wire.Running
 	b.Reason = ""
 	b.Created = t.now
@@ -77,9 +78,8 @@ func (t *tx) stopBackfill(c wire.StopBackfill) (string, *wire.Error) {
 	return b.ID, nil
 }
 
-// countEndedRuns removes the finished runs from Active, and counts them in Done or Failed. It allocates a new Active
-// slice, so that the stored record is not modified. A run that was stopped, or whose job no longer exists, counts as
-// failed.
+// countEndedRuns removes the finished runs from Active, and counts them in Done, Stopped or Failed. It allocates a new
+// Active slice, so that the stored record is not modified. A run whose job no longer exists counts as failed.
 func (t *tx) countEndedRuns(b *wire.Backfill) {
 	active := slices.Clone(b.Active)[:0] // an empty copy, which is nil only if b.Active is nil
 	for _, id := range b.Active {
@@ -89,6 +89,8 @@ func (t *tx) countEndedRuns(b *wire.Backfill) {
 			active = append(active, id)
 		case j != nil && j.Status == wire.Done:
 			b.Done++
+		case j != nil && countsAsStopped(j, t.level()):
+			b.Stopped++
 		default:
 			// Do not copy the job's failure reason. It may quote student data, and an erasure redacts it only in the
 			// job.
@@ -99,6 +101,11 @@ func (t *tx) countEndedRuns(b *wire.Backfill) {
 		}
 	}
 	b.Active = active
+}
+
+// countsAsStopped reports whether a backfill counts a run in Stopped.
+func countsAsStopped(run *wire.Job, level int) bool {
+	return run.Status == wire.Stopped && level >= featurelevel.StoppedBackfillRuns
 }
 
 // stepBackfill counts the finished runs, and starts the run for time c.At. It starts no run if c.At is 0 or the
@@ -170,6 +177,9 @@ func (t *tx) concludeBackfill(b *wire.Backfill) {
 	case b.Failed > 0:
 		b.Status = wire.Failed
 		b.Reason = fmt.Sprintf("%d of %d runs failed%s", b.Failed, b.Total, cause)
+	case b.Stopped > 0:
+		b.Status = wire.Stopped
+		b.Reason = fmt.Sprintf("%d of %d runs were stopped", b.Stopped, b.Total)
 	default:
 		b.Status = wire.Done
 		b.Reason = ""

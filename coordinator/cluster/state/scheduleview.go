@@ -1,6 +1,9 @@
 package state
 
 import (
+	"cmp"
+	"slices"
+
 	"cohort/coordinator/wire"
 )
 
@@ -27,6 +30,16 @@ func (v *View) Backfills(w *Watch, schedule string) []*wire.Backfill {
 // OpenBackfills lists the unfinished backfills, oldest first.
 func (v *View) OpenBackfills() []*wire.Backfill {
 	return allRecords[wire.Backfill](v, nil, tableBackfills, "open")
+}
+
+// JobsByTime is like JobsWith, but puts the latest scheduled time first. A backfill's runs are new jobs for old times.
+func (v *View) JobsByTime(w *Watch, f JobFilter, limit int) []*wire.Job {
+	jobs := v.JobsWith(w, f, 0)
+	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(cmp.Or(b.At, b.Submitted), cmp.Or(a.At, a.Submitted)) })
+	if limit > 0 && len(jobs) > limit {
+		return jobs[:limit]
+	}
+	return jobs
 }
 
 // ScheduleView returns the user-facing view of a schedule.
@@ -61,6 +74,8 @@ func backfillView(v *View, w *Watch, b *wire.Backfill) wire.BackfillView {
 			view.Running++
 		case ok && j.Status == wire.Done:
 			view.Done++
+		case ok && countsAsStopped(j, v.Level()):
+			view.Stopped++
 		default:
 			view.Failed++
 		}
