@@ -48,6 +48,10 @@ test('a job appears, and its curve grows, without a reload', async () => {
   await lane.getByText(/^steps 1 to [\d,]+ · 100 % of each step$/).waitFor()
 
   await page.getByRole('button', { name: `Stop ${id}` }).click()
+  await page
+    .getByRole('dialog')
+    .getByText(/from (its|their last) checkpoint/)
+    .waitFor()
   await page.getByRole('dialog').getByLabel('Reason').fill('seen enough')
   await page.getByRole('dialog').getByRole('button', { name: 'Stop' }).click()
   await page.getByText('seen enough').first().waitFor()
@@ -57,6 +61,49 @@ test('a job appears, and its curve grows, without a reload', async () => {
   await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).click()
   await page.getByRole('button', { name: `Stop ${id}` }).waitFor()
   cluster.run('job', 'stop', id)
+})
+
+test('a stage with two tasks counts a retry once, and the dialog names its checkpoint', async () => {
+  const id = cluster.submit('name: pair\nkind: graph\nstages: [{name: a, kind: idle, tasks: 2}]')
+  const tab = await browser.newPage()
+  await tab.route(
+    (url) => url.pathname === `/v1/jobs/${id}`,
+    async (route) => {
+      const response = await route.fetch()
+      const json: Job = await response.json()
+      for (const stage of json.stages ?? []) {
+        stage.checkpoint = { hash: '', epoch: 3, step: 1_200, round: 1 }
+        for (const task of stage.task_list ?? []) task.attempt = 2
+      }
+      await route.fulfill({ response, json })
+    },
+  )
+  await tab.goto(`${cluster.url}/#/jobs/${id}`)
+  expect(await tab.getByText(/\d attempts/).innerText()).toContain('2 attempts')
+  await tab.getByRole('button', { name: `Stop ${id}` }).click()
+  expect(await tab.getByRole('dialog').innerText()).toContain('checkpoint (3 epochs and 1,200 steps done)')
+  await tab.unrouteAll({ behavior: 'ignoreErrors' })
+  await tab.close()
+  cluster.run('job', 'stop', id)
+})
+
+test('a search without results keeps the selected jobs', async () => {
+  await page.goto(`${cluster.url}/#/jobs`)
+  await page.getByRole('checkbox', { name: /^Compare curve/ }).check()
+  await page.getByLabel('Name or note').fill('no such job')
+  await page.getByText('No matching jobs').waitFor()
+  await page.getByLabel('Name or note').fill('')
+  expect(await page.getByRole('checkbox', { name: /^Compare curve/ }).isChecked()).toBe(true)
+})
+
+test('the drain dialog says that a restart ends the drain', async () => {
+  await page.goto(`${cluster.url}/#/cluster`)
+  await page
+    .getByRole('button', { name: /^Drain/ })
+    .first()
+    .click()
+  expect(await page.getByRole('dialog').innerText()).toContain('restart of the worker ends the drain')
+  await page.getByRole('button', { name: 'Cancel' }).click()
 })
 
 test('a link opens the lanes, in which only the loss of a worker is red', async () => {

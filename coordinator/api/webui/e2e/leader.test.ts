@@ -41,11 +41,28 @@ test('the page goes on when the leader ends', async () => {
   await page.goto(follower.url)
   const before = follower.submit(graph('before'))
   await page.getByRole('link', { name: before }).first().waitFor()
+  const jobScreen = await browser.newPage()
+  await jobScreen.goto(`${follower.url}/#/jobs/${before}`)
+  await jobScreen.getByRole('button', { name: `Stop ${before}` }).waitFor()
+  const orphan = await browser.newPage({ viewport: { width: 1280, height: 500 } })
+  await orphan.goto(led.url)
+  await orphan.getByRole('link', { name: before }).first().waitFor()
   all = all.filter((c) => c !== led)
   await led.close()
   const after = follower.submit(graph('after'))
   await page.getByRole('link', { name: after }).first().waitFor()
   await page.getByRole('button', { name: `Stop ${after}` }).waitFor()
+
+  follower.run('job', 'stop', before)
+  await jobScreen.getByRole('button', { name: `Retry ${before}` }).waitFor()
+  await expect.poll(() => jobScreen.getByText('not responding').count()).toBe(0)
+
+  const banner = orphan.getByRole('status').filter({ hasText: 'Other coordinators' })
+  await expect.poll(() => banner.innerText()).toContain('This coordinator is not responding')
+  await expect.poll(() => orphan.getByText('The cluster is not responding').count()).toBe(0)
+  const box = await banner.getByRole('link').last().boundingBox()
+  expect((box?.y ?? Number.NaN) + (box?.height ?? 0)).toBeLessThan(500)
+  await Promise.all([jobScreen.close(), orphan.close()])
 })
 
 test('the Cluster screen reports a lost quorum, and calls no survivor ready', async () => {

@@ -13,7 +13,7 @@ let page: Page
 const readLive = () => JSON.parse(cluster.run('model', 'live', model, '-o', 'json'))
 
 beforeAll(async () => {
-  ;[cluster, browser] = await Promise.all([Cluster.dev(4), launch()])
+  ;[cluster, browser] = await Promise.all([Cluster.dev(4, ['{name: together, when: job-failed}']), launch()])
   simulateEvents(cluster)
   cluster.runJob(weekly(4))
   await vi.waitUntil(
@@ -70,6 +70,20 @@ test('a failure is there once with its alert, until a person dismisses it', asyn
     .click()
   await expect.poll(() => needs().getByRole('listitem').count()).toBe(1)
   await expect.poll(() => cluster.run('alert', 'list')).not.toContain('firing')
+})
+
+test('dismissing two failed jobs also removes their shared alert', async () => {
+  const ids = ['first', 'second'].map((name) => failJob(cluster, name))
+  const alerts = () => cluster.run('alert', 'list')
+  await expect
+    .poll(() => ids.every((id) => cluster.run('alert', 'list', '-o', 'json').includes(id)))
+    .toBe(true)
+  for (const id of ids)
+    await needs()
+      .getByRole('button', { name: `Dismiss ${id}` })
+      .click()
+  await expect.poll(alerts).not.toContain('firing')
+  await expect.poll(() => needs().getByRole('listitem').count()).toBe(1)
 })
 
 test('a person sees why the weekly model was not promoted, and promotes it', async () => {

@@ -176,6 +176,14 @@ test('a wrong token is refused with the reason, and logging out forgets a good o
   await expect.poll(() => page.evaluate('sessionStorage.length')).toBe(0)
 })
 
+test('a token with a curly quote is refused, and the user can try again', async () => {
+  const page = await logIn('“pasted”')
+  await page.getByRole('alert').filter({ hasText: 'invalid character' }).waitFor()
+  await page.reload()
+  await page.getByLabel('Token').waitFor()
+  await page.context().close()
+})
+
 test('people log in at their provider, and come back to what they wanted to see', async () => {
   const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage()
   await page.goto(`${cluster.url}/#/jobs/${job}`)

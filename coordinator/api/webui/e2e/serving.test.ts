@@ -146,3 +146,75 @@ test('what is refused says why', async () => {
   await confirm('Run now endless', 'Run now')
   await page.getByRole('alert').filter({ hasText: 'endless' }).waitFor()
 })
+
+// addSchedule returns the ID of the run that the submission starts.
+function addSchedule(name: string, when = `"${daily}"`): string {
+  return cluster.submit(`name: ${name}\nkind: graph\nschedule: ${when}\nstages: [{name: a, kind: noop}]\n`)
+}
+
+test('an open Pause dialog closes if another user pauses the schedule', async () => {
+  await page.goto('about:blank')
+  await show('schedules/nightly', 'Schedules')
+  await page.getByRole('button', { name: 'Pause nightly' }).click()
+  await page.getByRole('dialog').waitFor()
+  cluster.run('schedule', 'pause', 'nightly')
+  await page.getByText('This schedule is paused').waitFor()
+  await expect.poll(() => page.getByRole('dialog').count()).toBe(0)
+})
+
+test('a backfill shows a stopped run as stopped', async () => {
+  const id = cluster.run('schedule', 'backfill', 'endless', '--from', '2026-03-01', '--to', '2026-03-03')
+  await show('schedules/endless', 'Schedules')
+  await page.getByText('1 running').waitFor()
+  await confirm(`Stop ${id}`, 'Stop')
+  await page.getByText('0 of 2 runs done, 1 stopped').waitFor()
+})
+
+test('the default range of a backfill is accepted if the clock of the browser is ahead', async () => {
+  const tab = await browser.newPage()
+  await tab.clock.setFixedTime(Date.now() + 600_000)
+  await tab.goto(`${cluster.url}/#/schedules/nightly`)
+  await tab.getByRole('button', { name: 'Backfill nightly' }).click()
+  await tab.getByRole('button', { name: 'Preview' }).click()
+  expect(await tab.locator('dialog p[role]').innerText()).toContain('The backfill starts')
+  await tab.close()
+})
+
+test("the grid uses the schedule's time zone, and a backfill does not displace the latest run", async () => {
+  // 1 January at 08:00 in Tokyo is 31 December at 15:00 in Los Angeles.
+  const latest = addSchedule('tokyo', '{cron: "0,30 8 1 1 *", zone: Asia/Tokyo}')
+  const range = ['--from', '2010-01-01', '--to', '2020-01-01']
+  cluster.run('schedule', 'backfill', 'tokyo', ...range, '--parallel', '20')
+  const tab = await browser.newPage({ timezoneId: 'America/Los_Angeles' })
+  await tab.goto(`${cluster.url}/#/schedules/tokyo`)
+  await tab.getByText('20 of 20 runs done').waitFor()
+  await tab
+    .getByText(/31 Dec, 15:00 local time/)
+    .first()
+    .waitFor()
+  const heads = () => tab.getByRole('columnheader').allTextContents()
+  await expect.poll(async () => (await heads()).length).toBe(21)
+  expect((await heads())[0]).toBe('Run (Asia/Tokyo)')
+  expect((await heads()).at(-1)).toContain(latest)
+  await expect.poll(async () => (await heads()).at(-2)).toMatch(/^01-01 08:30 /)
+  await tab.close()
+})
+
+test('six schedules leave connections free for actions', async () => {
+  for (const name of ['fourth', 'fifth', 'sixth']) addSchedule(name)
+  const tab = await browser.newPage()
+  const blocked = new Set<string>()
+  const read = new Set<string>()
+  tab.on('request', (request) => {
+    const { pathname, searchParams } = new URL(request.url())
+    const name = searchParams.get('name')
+    if (searchParams.has('wait')) blocked.add(name ?? pathname)
+    if (name) read.add(name)
+  })
+  await tab.goto(`${cluster.url}/#/schedules`)
+  await expect.poll(() => read.size).toBe(6)
+  expect(blocked.size).toBeLessThanOrEqual(4)
+  const { id } = JSON.parse(cluster.run('schedule', 'trigger', 'sixth', '--detach', '-o', 'json'))
+  await tab.getByRole('link', { name: id }).waitFor()
+  await tab.close()
+})

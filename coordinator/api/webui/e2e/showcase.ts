@@ -76,8 +76,8 @@ export function refuseWeekly(cluster: Cluster): void {
 }
 
 // failJob submits a job that fails because it names a column that does not exist.
-export function failJob(cluster: Cluster): string {
-  return cluster.submit(train('typo', 'epochs: 5').replace('skill_id', 'skil_id'))
+export function failJob(cluster: Cluster, name = 'typo'): string {
+  return cluster.submit(train(name, 'epochs: 5').replace('skill_id', 'skil_id'))
 }
 
 function dayOf(ms: number): string {

@@ -1,6 +1,6 @@
 import type { FunctionComponent } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { useLive, useOnce } from './lib/live'
+import { type Live, useLive, useOnce } from './lib/live'
 import { link, type Route, useRoute } from './lib/route'
 import { matchRoute, type RoutePattern } from './lib/routes'
 import { may, PersonProvider, useSession } from './lib/session'
@@ -93,7 +93,8 @@ function Silent() {
     <main class="login">
       <h1>cohort</h1>
       <p class="lost" role="status">
-        The coordinator is not responding. This page will reconnect automatically.
+        This coordinator is not responding, or the cluster has no leader. This page will reconnect
+        automatically.
       </p>
     </main>
   )
@@ -193,20 +194,19 @@ function Head({ who, screens, current, skip }: HeadProps) {
           )}
         </span>
       </nav>
-      <Lost lost={alerts.lost ?? false} reader={reader} />
+      <Lost lost={alerts.lost} reader={reader} />
     </header>
   )
 }
 
-// Lost shows a banner while the cluster is not responding, with links to the other coordinators.
-function Lost({ lost, reader }: { lost: boolean; reader: boolean }) {
+// Lost shows a banner while this coordinator or the cluster is not responding, with links to the other coordinators.
+function Lost({ lost, reader }: { lost: Live<unknown>['lost']; reader: boolean }) {
   const others = useOnce<Coordinator[]>(reader ? '/v1/coordinators' : undefined).value
   if (!lost) return null
   const up = (others ?? []).filter((c) => c.http && c.http !== location.host)
   return (
     <p class="lost" role="status">
-      The cluster is not responding: it has no leader, or this coordinator is down. The data shown may be out
-      of date.
+      {lost} is not responding. The data shown may be out of date.
       {up.length > 0 && ' Other coordinators: '}
       {up.map((c) => (
         <a key={c.id} href={`${location.protocol}//${c.http}/${location.hash}`}>

@@ -2,7 +2,8 @@
 
 import { bearer, forgetToken } from './token'
 
-// ApiError is an error response from the API. Its code is an error code of the Go package wire.
+// ApiError is an error response from the API. Its code is an error code of the Go package wire, or
+// 'unreachable' if this coordinator did not respond.
 export class ApiError extends Error {
   constructor(
     readonly code: string,
@@ -14,7 +15,7 @@ export class ApiError extends Error {
 
   // passing reports whether the error is transient: no leader, no connection, or overload.
   get passing(): boolean {
-    return this.code === 'unavailable' || this.retryAfter > 0
+    return this.code === 'unavailable' || this.code === 'unreachable' || this.retryAfter > 0
   }
 
   // backoff returns the milliseconds until the next try. The jitter spreads out browsers that were rejected together.
@@ -28,14 +29,26 @@ export interface Answer<T> {
   index: number // the state index at which the value was read
 }
 
+// headersOf adds the user's token to a request's headers. It rejects a token that a header cannot contain.
+function headersOf(init: RequestInit): Headers {
+  try {
+    return new Headers({ ...bearer(), ...init.headers })
+  } catch {
+    const message = 'The token contains an invalid character, such as a curly quote. Copy it again.'
+    forgetToken(message)
+    throw new ApiError('unauthenticated', message)
+  }
+}
+
 // send sends a request and returns the response. It throws an ApiError if the request fails.
 async function send(path: string, init: RequestInit): Promise<Response> {
+  const headers = headersOf(init)
   let reply: Response
   try {
-    reply = await fetch(path, { ...init, headers: { ...bearer(), ...init.headers }, cache: 'no-store' })
+    reply = await fetch(path, { ...init, headers, cache: 'no-store' })
   } catch (err) {
     if (init.signal?.aborted) throw err
-    throw new ApiError('unavailable', 'This coordinator is not responding.')
+    throw new ApiError('unreachable', 'This coordinator is not responding.')
   }
   if (!reply.ok) throw errorOf(reply, await reply.text())
   return reply
@@ -54,7 +67,7 @@ function errorOf({ status, headers }: Response, text: string): ApiError {
     // The body is not JSON, for example a proxy's error page.
   }
   if (reply.error_code === 'UNAUTHENTICATED') reply.code = 'unauthenticated' // MLflow's error format
-  const code = reply.code || (status >= 502 ? 'unavailable' : 'internal')
+  const code = reply.code || (status >= 502 ? 'unreachable' : 'internal')
   const message = reply.error || reply.message || `The request failed with HTTP status ${status}.`
   if (code === 'unauthenticated') forgetToken(message)
   return new ApiError(code, message, status === 429 ? 1000 * Number(headers.get('Retry-After')) || 0 : 0)

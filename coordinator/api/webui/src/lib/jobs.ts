@@ -1,6 +1,6 @@
 // Filters for the job list, and texts that describe a job's progress and warnings.
 
-import { decimal } from './format'
+import { decimal, plural } from './format'
 import type { Job } from './types'
 
 export const times: [value: string, label: string, hours?: number][] = [
@@ -64,6 +64,18 @@ export function progressOf(j: Job): { text: string; share?: number } {
   const done = j.stage_counts?.done ?? 0
   const doing = `${stage.name}${report?.message ? `: ${report.message}` : ''}`
   return { text: `${doing}; ${done} of ${counts} stages done`, share: done / Math.max(1, counts) }
+}
+
+// describeResumption says what a retry keeps. The stages may be unknown, as in a list of jobs.
+export function describeResumption(stages: Job['stages']): string {
+  const kept = 'Stages that succeeded do not run again.'
+  const [saved, ...others] = (stages ?? []).filter((s) => s.status !== 'done' && s.checkpoint)
+  if (saved?.checkpoint && others.length === 0) {
+    const { epoch, step } = saved.checkpoint
+    const point = `${plural(epoch, 'epoch')}${step > 0 ? ` and ${plural(step, 'step')}` : ''}`
+    return `${kept} Stage ${saved.name} resumes from its checkpoint (${point} done), and repeats any later steps.`
+  }
+  return `${kept} Unfinished stages resume from their last checkpoint, or restart if they have none.`
 }
 
 // hasTraining reports whether a job trains a model. A job with many stages may not list its training stage.

@@ -6,7 +6,7 @@ import { ApiError, read, sleep } from './api'
 export interface Live<T> {
   value?: T
   error?: ApiError // a permanent error; the request is not retried
-  lost?: boolean // the cluster is not responding, so the value may be stale
+  lost?: 'This coordinator' | 'The cluster' // what is not responding; the value may be stale
 }
 
 // leastGap is the minimum interval between requests, in milliseconds. It limits the load on a busy cluster.
@@ -59,14 +59,28 @@ function visible(signal: AbortSignal): Promise<void> {
   })
 }
 
+// mostBlocking is the maximum number of blocking queries. Browsers allow six connections per host, and writes
+// and other reads need the rest.
+const mostBlocking = 4
+
+// blocking has the signals of the request loops that may send blocking queries.
+const blocking = new Set<AbortSignal>()
+
+// mayBlock reserves a connection for a request loop until it ends. It returns false if none is free.
+function mayBlock(signal: AbortSignal): boolean {
+  for (const other of blocking) if (other.aborted) blocking.delete(other)
+  if (blocking.size < mostBlocking) blocking.add(signal)
+  return blocking.has(signal)
+}
+
 // follow reads a path repeatedly until the signal is aborted.
 async function follow<T>(path: string, wait: string, signal: AbortSignal, show: (l: Live<T>) => void) {
-  const blocks = wait !== once && wait !== polled
   let index = 0
   let pause = leastGap
   let value = latest.get(path) as T | undefined
   while (!signal.aborted) {
     await visible(signal)
+    const blocks = wait !== once && wait !== polled && mayBlock(signal)
     const began = Date.now()
     const seen = hiding.signal
     try {
@@ -83,12 +97,14 @@ async function follow<T>(path: string, wait: string, signal: AbortSignal, show: 
       if (seen.aborted) continue
       if (!(err instanceof ApiError)) throw err
       if (!err.passing) {
+        blocking.delete(signal)
         show({ error: err })
         return
       }
       index = 0 // a new leader may be at a different index
       pause = err.backoff(Math.min(Math.max(pause, leastGap) * 2, longestPause))
-      show(value === undefined ? { lost: true } : { value, lost: true })
+      const lost = err.code === 'unreachable' ? 'This coordinator' : 'The cluster'
+      show(value === undefined ? { lost } : { value, lost })
     }
     await sleep(Math.max(0, pause - (Date.now() - began)))
   }

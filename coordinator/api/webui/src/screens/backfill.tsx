@@ -1,5 +1,6 @@
 import { path, write } from '../lib/api'
 import { calendarTime, dayAfter, moment, plural } from '../lib/format'
+import { zoneOf } from '../lib/schedules'
 import { useMay } from '../lib/session'
 import type { Backfill, BackfillPlan, Schedule } from '../lib/types'
 import { Ask } from '../ui/ask'
@@ -10,12 +11,12 @@ import { State } from '../ui/state'
 const week = 7 * 86_400_000
 
 // rangeOf returns the backfill request for the days from `first` to `last`, inclusive. A backfill cannot
-// cover the future, so a range that includes today ends now.
+// cover the future, so a range that includes today has no end, and the coordinator uses its own clock.
 function rangeOf(values: Record<string, string>, today: string) {
   const last = values.last ?? today
   return {
     from: values.first,
-    to: last < today ? dayAfter(last) : new Date().toISOString(),
+    to: last < today ? dayAfter(last) : '',
     parallel: Number(values.parallel),
     stop_on_failure: values.failure === 'stop',
   }
@@ -23,7 +24,7 @@ function rangeOf(values: Record<string, string>, today: string) {
 
 // StartBackfill asks for a date range, previews the runs, and starts the backfill.
 export function StartBackfill({ schedule: s }: { schedule: Schedule }) {
-  const zone = s.when.zone || 'UTC'
+  const zone = zoneOf(s)
   const dayOf = (ms: number) => moment(ms, zone).slice(0, 10)
   const today = dayOf(Date.now())
   const plan = async (values: Record<string, string>) => {
@@ -95,10 +96,11 @@ export function Backfills({ schedule: s }: { schedule: Schedule }) {
 
 function Line({ schedule: s, backfill: b }: { schedule: Schedule; backfill: Backfill }) {
   const operator = useMay('operator')
-  const zone = s.when.zone || 'UTC'
+  const zone = zoneOf(s)
   const parts = [
     `${b.done} of ${plural(b.total, 'run')} done`,
     b.failed > 0 && `${b.failed} failed`,
+    b.stopped && `${b.stopped} stopped`,
     b.running > 0 && `${b.running} running`,
     b.left > 0 && b.status === 'running' && `${b.left} remaining`,
   ]
@@ -122,7 +124,7 @@ function Line({ schedule: s, backfill: b }: { schedule: Schedule; backfill: Back
           of={b.id}
           bad
           title={`Stop backfill ${b.id}?`}
-          text="Runs in progress are also stopped. Completed work is kept."
+          text="Runs in progress are also stopped. Completed runs and stages are kept."
           fields={[{ name: 'reason', label: 'Reason', optional: true }]}
           run={({ reason }) => write(path('schedules', s.name, 'backfill', b.id, 'stop'), { reason })}
         />

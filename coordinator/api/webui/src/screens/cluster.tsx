@@ -175,7 +175,7 @@ function Drain({ node: n }: { node: Node }) {
       label="Drain"
       of={n.id}
       title={`Drain ${n.id}?`}
-      text="The worker is taken out of service. Its tasks move to other workers without losing progress."
+      text="The worker is taken out of service. Its tasks move to other workers without losing progress. A restart of the worker ends the drain."
       run={() => write(path('nodes', n.id, 'drain'))}
     />
   )

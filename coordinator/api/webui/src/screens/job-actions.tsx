@@ -1,4 +1,5 @@
 import { path, write } from '../lib/api'
+import { describeResumption } from '../lib/jobs'
 import type { Job } from '../lib/types'
 import { Ask } from '../ui/ask'
 
@@ -11,22 +12,22 @@ export function JobActions({ job }: { job: Job }) {
         of={job.id}
         bad
         title={`Stop ${job.id}?`}
-        text="The job's tasks are stopped. Completed work is kept, and a retry resumes from there."
+        text={`The job's tasks are stopped, and you can retry it later. ${describeResumption(job.stages)}`}
         fields={[{ name: 'reason', label: 'Reason', optional: true }]}
         run={({ reason }) => write(path('jobs', job.id, 'stop'), { reason })}
       />
     )
   }
-  return job.retryable ? <Retry job={job.id} /> : null
+  return job.retryable ? <Retry job={job.id} stages={job.stages} /> : null
 }
 
-export function Retry({ job }: { job: string }) {
+export function Retry({ job, stages }: { job: string; stages?: Job['stages'] }) {
   return (
     <Ask
       label="Retry"
       of={job}
       title={`Retry ${job}?`}
-      text="The job resumes its unfinished work. Stages that succeeded do not run again."
+      text={describeResumption(stages)}
       run={() => write(path('jobs', job, 'retry'))}
     />
   )

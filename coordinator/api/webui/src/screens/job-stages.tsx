@@ -100,14 +100,14 @@ function Details({ stage: s, job }: { stage: Stage; job: Job }) {
     )
   }
   const tasks = s.task_list ?? []
-  const attempts = tasks.reduce((sum, t) => sum + t.attempt, 0)
+  const attempts = Math.max(0, ...tasks.map((t) => t.attempt)) // a retry starts all tasks again
   const progress = job.progress?.find((p) => p.task.startsWith(`${job.id}/${s.name}/`))
   const reason = s.reason || tasks.find((t) => t.error)?.error || progress?.message
   // The top of the screen has the job's reason, which may be a long error.
   const isRepeated = s.status !== 'pending' && job.reason.endsWith(reason ?? '')
   const facts = [
     s.parts && describeParts(s),
-    tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
+    attempts > 1 && plural(attempts, 'attempt'),
     reason && !isRepeated ? reason : describeUsage(s.usage),
   ]
   return <span title={isEstimate(s.usage) ? estimate : undefined}>{facts.filter(Boolean).join(' · ')}</span>

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { startWithGates } from '../lib/alerts'
 import { decimal, duration, plural } from '../lib/format'
@@ -13,8 +14,8 @@ import { JobActions } from './job-actions'
 import { JobName } from './job-name'
 import { Star } from './marks'
 
-// JobTable lists jobs, and lets the user select jobs to compare.
-export function JobTable({ jobs }: { jobs: Job[] }) {
+// JobTable lists jobs, and lets the user select jobs to compare. `empty` replaces a table without jobs.
+export function JobTable({ jobs, empty }: { jobs: Job[]; empty?: ComponentChildren }) {
   const [chosen, setChosen] = useState<string[]>([])
   const operator = useMay('operator')
   const toggle = (id: string) =>
@@ -37,68 +38,72 @@ export function JobTable({ jobs }: { jobs: Job[] }) {
           </button>
         </p>
       )}
-      <Table
-        caption="Jobs, running jobs first, then newest first"
-        id={(j) => j.id}
-        rows={jobs}
-        columns={[
-          {
-            head: 'Compare',
-            wide: true,
-            cell: (j) => (
-              <input
-                type="checkbox"
-                aria-label={`Compare ${j.id}`}
-                checked={chosen.includes(j.id)}
-                onChange={() => toggle(j.id)}
-              />
-            ),
-          },
-          { head: 'State', cell: (j) => <State of={j.status} /> },
-          {
-            head: 'Job',
-            main: true,
-            cell: (j) => (
-              <>
-                <div class="name-line">
-                  <Star run={j} />
-                  <JobName id={j.id} nickname={j.nickname} />
-                </div>
-                {j.owner && <Detail>by&nbsp;{j.owner}</Detail>}
-                <Detail>{standing(j)}</Detail>
-                {j.marks?.note && (
-                  <small class="noted">
-                    <Clamp>{j.marks.note}</Clamp>
-                  </small>
-                )}
-              </>
-            ),
-          },
-          { head: 'Test AUC', num: true, cell: (j) => decimal(j.test_auc) },
-          { head: 'Submitted', num: true, cell: (j) => <DateTime ms={j.submitted_ms} /> },
-          {
-            head: 'Run time',
-            num: true,
-            wide: true,
-            cell: (j) => (
-              <>
-                {duration(j.worked_ms)}
-                <small>waited {duration(j.waited_ms)}</small>
-              </>
-            ),
-          },
-          {
-            head: 'Actions',
-            wide: true,
-            cell: (j) => (
-              <span class="actions">
-                <a href={link(['jobs', j.id, 'logs'])}>Logs</a>
-                {operator && <JobActions job={j} />}
-              </span>
-            ),
-          },
-        ]}
-      />
+      {jobs.length === 0 && empty ? (
+        empty
+      ) : (
+        <Table
+          caption="Jobs, running jobs first, then newest first"
+          id={(j) => j.id}
+          rows={jobs}
+          columns={[
+            {
+              head: 'Compare',
+              wide: true,
+              cell: (j) => (
+                <input
+                  type="checkbox"
+                  aria-label={`Compare ${j.id}`}
+                  checked={chosen.includes(j.id)}
+                  onChange={() => toggle(j.id)}
+                />
+              ),
+            },
+            { head: 'State', cell: (j) => <State of={j.status} /> },
+            {
+              head: 'Job',
+              main: true,
+              cell: (j) => (
+                <>
+                  <div class="name-line">
+                    <Star run={j} />
+                    <JobName id={j.id} nickname={j.nickname} />
+                  </div>
+                  {j.owner && <Detail>by&nbsp;{j.owner}</Detail>}
+                  <Detail>{standing(j)}</Detail>
+                  {j.marks?.note && (
+                    <small class="noted">
+                      <Clamp>{j.marks.note}</Clamp>
+                    </small>
+                  )}
+                </>
+              ),
+            },
+            { head: 'Test AUC', num: true, cell: (j) => decimal(j.test_auc) },
+            { head: 'Submitted', num: true, cell: (j) => <DateTime ms={j.submitted_ms} /> },
+            {
+              head: 'Run time',
+              num: true,
+              wide: true,
+              cell: (j) => (
+                <>
+                  {duration(j.worked_ms)}
+                  <small>waited {duration(j.waited_ms)}</small>
+                </>
+              ),
+            },
+            {
+              head: 'Actions',
+              wide: true,
+              cell: (j) => (
+                <span class="actions">
+                  <a href={link(['jobs', j.id, 'logs'])}>Logs</a>
+                  {operator && <JobActions job={j} />}
+                </span>
+              ),
+            },
+          ]}
+        />
+      )}
     </div>
   )
 }

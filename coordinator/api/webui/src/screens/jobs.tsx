@@ -36,13 +36,9 @@ export function Jobs({ route: { query } }: { route: Route }) {
           const from = (before: string) => link(['jobs'], { ...Object.fromEntries(query), before })
           return (
             <>
-              {found.length > 0 ? (
-                <section>
-                  <JobTable jobs={found} />
-                </section>
-              ) : (
-                <NoneFound />
-              )}
+              <section>
+                <JobTable jobs={found} empty={<NoneFound />} />
+              </section>
               <p class="actions">
                 {query.get('before') && (
                   <a class="button" href={from('')}>

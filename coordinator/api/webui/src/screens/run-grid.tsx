@@ -21,10 +21,12 @@ function lengthOf(run: Job): number {
 }
 
 // RunGrid shows one column per run, with the newest on the right, and its results above one row per stage.
-export function RunGrid({ runs }: { runs: Job[] }) {
+export function RunGrid({ runs, zone }: { runs: Job[]; zone: string }) {
   if (runs.length === 0) return <Hint title="No runs yet">The first run appears here when it starts.</Hint>
   const timeOf = (run: Job) => run.at_ms ?? run.submitted_ms
   const columns = runs.toSorted((a, b) => timeOf(a) - timeOf(b))
+  const dayOf = (run: Job) => moment(timeOf(run), zone).slice(0, 10)
+  const shareDay = new Set(runs.map(dayOf)).size < runs.length
   const longest = Math.max(...columns.map(lengthOf))
   const reused = runs.some((run) => run.stages?.some((s) => s.reused))
   return (
@@ -34,11 +36,12 @@ export function RunGrid({ runs }: { runs: Job[] }) {
           <caption class="unseen">One column per run, from oldest to newest</caption>
           <thead>
             <tr>
-              <th scope="col">Run</th>
+              <th scope="col">Run ({zone})</th>
               {columns.map((run) => (
                 <th key={run.id} scope="col">
                   <a href={link(['jobs', run.id])} title={run.id}>
-                    {moment(timeOf(run)).slice(5, 10)}
+                    {dayOf(run).slice(5)}
+                    {shareDay && <span class="time"> {moment(timeOf(run), zone).slice(11, 16)}</span>}
                     <span class="unseen"> {run.id}</span>
                   </a>
                 </th>

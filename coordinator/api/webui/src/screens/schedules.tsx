@@ -2,6 +2,7 @@ import { path, write } from '../lib/api'
 import { calendarTime, fromNow, moment } from '../lib/format'
 import { useLive, useNow } from '../lib/live'
 import { link, type Route } from '../lib/route'
+import { localTime, zoneOf } from '../lib/schedules'
 import { useMay } from '../lib/session'
 import type { Firing, Job, Schedule } from '../lib/types'
 import { Ask } from '../ui/ask'
@@ -48,7 +49,10 @@ function order(s: Schedule): number {
 const mostRuns = 20
 
 function One({ schedule: s }: { schedule: Schedule }) {
-  const runs = useLive<Job[]>(`/v1/jobs?name=${encodeURIComponent(s.name)}&limit=${mostRuns}`, '10s')
+  const runs = useLive<Job[]>(
+    `/v1/jobs?name=${encodeURIComponent(s.name)}&by_time=true&limit=${mostRuns}`,
+    '10s',
+  )
   const operator = useMay('operator')
   return (
     <section>
@@ -57,8 +61,8 @@ function One({ schedule: s }: { schedule: Schedule }) {
         {operator && <Actions schedule={s} />}
       </div>
       <Upcoming schedule={s} />
-      <Loaded live={runs}>{(all) => <RunGrid runs={all} />}</Loaded>
-      <Odd firings={s.history ?? []} />
+      <Loaded live={runs}>{(all) => <RunGrid runs={all} zone={zoneOf(s)} />}</Loaded>
+      <Odd firings={s.history ?? []} zone={zoneOf(s)} />
       <Backfills schedule={s} />
     </section>
   )
@@ -67,7 +71,7 @@ function One({ schedule: s }: { schedule: Schedule }) {
 // Upcoming lists a schedule's next runs in its own time zone, and also in local time if that differs.
 function Upcoming({ schedule: s }: { schedule: Schedule }) {
   const now = useNow()
-  const zone = s.when.zone || 'UTC'
+  const zone = zoneOf(s)
   const times = s.upcoming_ms ?? []
   if (s.paused)
     return <p class="note">This schedule is paused. No scheduled runs start until it is resumed.</p>
@@ -85,7 +89,7 @@ function Upcoming({ schedule: s }: { schedule: Schedule }) {
         {times.map((ms) => (
           <li key={ms}>
             {calendarTime(ms, zone)}
-            {away && <small>{calendarTime(ms).split(', ')[1]} local time</small>}
+            {away && <small>{localTime(ms, zone)} local time</small>}
           </li>
         ))}
       </ol>
@@ -94,7 +98,7 @@ function Upcoming({ schedule: s }: { schedule: Schedule }) {
 }
 
 // Odd lists the last three scheduled times at which no run started, with the reason.
-function Odd({ firings }: { firings: Firing[] }) {
+function Odd({ firings, zone }: { firings: Firing[]; zone: string }) {
   const odd = firings.filter((f) => f.state !== 'started').slice(-3)
   if (odd.length === 0) return null
   return (
@@ -102,7 +106,7 @@ function Odd({ firings }: { firings: Firing[] }) {
       {odd.map((f) => (
         <li key={f.at_ms}>
           <Clamp>
-            {moment(f.at_ms)} {f.state}
+            {moment(f.at_ms, zone)} ({zone}) {f.state}
             {f.reason && `: ${f.reason}`}
           </Clamp>
         </li>

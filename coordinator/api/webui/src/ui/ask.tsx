@@ -31,6 +31,8 @@ export function Ask({ label, confirm, of, title, text, fields = [], bad, plan, r
   useLayoutEffect(() => {
     if (open) dialog.current?.showModal()
   }, [open])
+  // Another label means another action, such as Resume after Pause, which the user has not chosen.
+  useLayoutEffect(() => dialog.current?.close(), [label])
   const id = useId()
   const [busy, setBusy] = useState(false)
   const [fault, setFault] = useState('')

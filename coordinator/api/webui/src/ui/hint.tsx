@@ -63,7 +63,7 @@ export function Loaded<T>({ live, children }: { live: Live<T>; children: (value:
     <>
       {live.lost && (
         <p class="lost" role="status">
-          The cluster is not responding. This page will reconnect automatically.
+          {live.lost} is not responding. This page will reconnect automatically.
         </p>
       )}
       {live.value === undefined ? !live.lost && <p class="dim">Loading…</p> : children(live.value)}
