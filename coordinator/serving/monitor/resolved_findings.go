@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
@@ -59,7 +60,7 @@ func applyResolutions(findings []*itemreport.Finding, resolutions []wire.ItemRes
 		r := &resolutions[n]
 		id := value.ID(r.Item)
 		k, isReported := indexes[id]
-		isSettled := isReported && settlesFinding(r, &findings[k].ItemReport, runTime)
+		isSettled := isReported && settlesFinding(r, findings[k], runTime)
 		if isSettled {
 			report.findings[k] = withoutFinding(findings[k])
 		}
@@ -85,18 +86,19 @@ func withOpenFirst(reports []*itemreport.Finding) []*itemreport.Finding {
 }
 
 // settlesFinding reports whether a resolution accounts for an item's current finding. A dismissal does so until the
-// evidence changes. An exclusion does so only if the version's run came before the exclusion, because a later run has
-// already left out the excluded answers. runTime is the time of that run, in Unix milliseconds.
-func settlesFinding(r *wire.ItemResolution, current *wire.ItemReport, runTime int64) bool {
+// evidence changes. An exclusion does so only if it removes the evidence, and if the version's run came before the
+// exclusion, because a later run has already left out the excluded answers. runTime is the time of that run, in Unix milliseconds.
+func settlesFinding(r *wire.ItemResolution, current *itemreport.Finding, runTime int64) bool {
 	if r.Dismissed != nil {
-		return !hasEvidenceChanged(r.Dismissed, current)
+		return !hasEvidenceChanged(r.Dismissed, &current.ItemReport)
 	}
 
 	// A key that broke after the exclusion ended is a new finding. Since is a date and Until is an RFC 3339 time in UTC,
 	// so the string comparison is true only if Since is a later day.
 	hasBrokenAgain := current.Finding == wire.ItemWrongKey && current.Since > r.Until
 	isEarlierRun := runTime < r.Time
-	return isEarlierRun && !hasBrokenAgain
+	until, err := jobfile.ParseBound(r.Until)
+	return err == nil && isEarlierRun && !hasBrokenAgain && !current.RemainsAfter(until)
 }
 
 // hasEvidenceChanged reports whether the fraction of correct answers has left the confidence interval of the dismissed

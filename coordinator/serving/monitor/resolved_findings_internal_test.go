@@ -2,7 +2,9 @@ package monitor
 
 import (
 	"testing"
+	"time"
 
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 )
 
@@ -30,8 +32,23 @@ func TestSettlesFinding_KeepsFindingResolvedUntilEvidenceChanges(t *testing.T) {
 		"the key broke again":    {excluded, report(wire.ItemWrongKey, 0.1, "2025-07-01"), 50, false},
 		"a later run finds more": {excluded, report(wire.ItemWrongKey, 0.1, ""), 200, false},
 	} {
-		if got := settlesFinding(c.resolution, c.now, c.runTime); got != c.want {
+		if got := settlesFinding(c.resolution, &itemreport.Finding{ItemReport: *c.now}, c.runTime); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestApplyResolutions_KeepsFindingIfNoAnswerIsExcluded(t *testing.T) {
+	t.Parallel()
+	item := &itemreport.Item{Name: "q", Skill: "s"}
+	for range 60 {
+		item.Add(time.Date(2025, time.May, 10, 9, 0, 0, 0, time.UTC).UnixMilli(), 0, false)
+	}
+	findings := itemreport.Analyze(&itemreport.Counts{Items: map[string]*itemreport.Item{"q": item}}, nil)
+	for until, want := range map[string]string{"2025-05-09T12:00:00Z": wire.ItemWrongKey, "2025-05-10T12:00:00Z": ""} {
+		resolutions := []wire.ItemResolution{{Item: "q", Verdict: wire.VerdictWrongKey, Until: until, Time: 100}}
+		if got := applyResolutions(findings, resolutions, 50).findings[0].Finding; got != want {
+			t.Errorf("until %s: finding = %q, want %q", until, got, want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -39,6 +40,7 @@ type Finding struct {
 
 	periods []period
 	changes []change // possible change points, from findChangePoints
+	keyTest *keyTest // the test with the prior of the item's skill; nil if the item has too few students
 	rank    int      // urgency of the kind of finding; 0 if there is no finding
 	score   float64  // strength among findings of the same kind; higher is stronger
 }
@@ -133,15 +135,40 @@ func findWrongKeys(items []*Finding) {
 		testsBySkill[skill] = baseTest.withPrior(center, prior.spread)
 	}
 	for _, f := range items {
-		logOdds, from := testsBySkill[f.Skill].logOddsOfWrongKey(f.periods, f.changes)
+		f.keyTest = testsBySkill[f.Skill]
+		logOdds, from := f.keyTest.logOddsOfWrongKey(f.periods, f.changes)
 		f.WrongKey = sigmoid(logOdds)
 		switch {
-		case f.WrongKey >= probable || hasNoCorrectAnswers(f.periods[from:]):
+		case isKeyProbablyWrong(logOdds, f.periods[from:]):
 			f.setFinding(wire.ItemWrongKey, rankWrongKey, logOdds, from)
 		case f.WrongKey >= worthChecking:
 			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, from)
 		}
 	}
+}
+
+// isKeyProbablyWrong decides the finding wire.ItemWrongKey. periods has the answers since the key broke.
+func isKeyProbablyWrong(logOdds float64, periods []period) bool {
+	return sigmoid(logOdds) >= probable || hasNoCorrectAnswers(periods)
+}
+
+// RemainsAfter reports whether the item's finding remains if its answers before a time, and its undated answers, are excluded.
+// That is the case if no answer is excluded, or if the later answers alone show a wrong key. The counts have only days, so a
+// period that begins on the day of that time counts as excluded.
+func (f *Finding) RemainsAfter(until time.Time) bool {
+	if f.Finding == "" || f.keyTest == nil {
+		return false
+	}
+	later := slices.DeleteFunc(slices.Clone(f.periods), func(p period) bool { return p.start().Before(until) })
+	if len(later) == len(f.periods) {
+		return true
+	}
+	t := tableOf(later)
+	if students, _ := t.total(); students < MinStudents {
+		return false
+	}
+	logOdds, from := f.keyTest.logOddsOfWrongKey(later, findChangePoints(later))
+	return isKeyProbablyWrong(logOdds, later[from:])
 }
 
 // hasNoCorrectAnswers reports whether many students have answered, and none of them correctly. In a catalogue with very hard items,

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -214,5 +215,31 @@ func TestAbilityEstimator_ComputesLeaveOneOutEstimate(t *testing.T) {
 		if d := abilities[1] - abilities[0]; max(d, -d) > 0.03 {
 			t.Errorf("with %d other answers, the answer moves its own ability by %.3f", others, d)
 		}
+	}
+}
+
+func TestRemainsAfter_JudgesTheLaterAnswers(t *testing.T) {
+	t.Parallel()
+	dayOf := func(day int) time.Time { return time.Date(2025, time.May, day, 0, 0, 0, 0, time.UTC) }
+	item := &Item{Name: "q", Skill: "s"}
+	for _, day := range []int{10, 20} {
+		for range 160 {
+			item.Add(dayOf(day).UnixMilli(), 0, false)
+		}
+	}
+	finding := Analyze(&Counts{Items: map[string]*Item{"q": item}}, nil)[0]
+	for day, want := range map[int]bool{5: true, 15: true, 25: false} {
+		if got := finding.RemainsAfter(dayOf(day)); got != want {
+			t.Errorf("RemainsAfter(%d May) = %t, want %t", day, got, want)
+		}
+	}
+
+	for k := range 160 {
+		ability := float32(k%4) - 1.5
+		item.Add(dayOf(30).UnixMilli(), ability, ability > -1)
+	}
+	finding.periods = item.Periods
+	if finding.RemainsAfter(dayOf(25)) {
+		t.Error("the finding remains, want it to end, because the later answers show a sound key")
 	}
 }

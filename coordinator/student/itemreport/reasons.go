@@ -103,5 +103,8 @@ func (p *period) date() string {
 	if p.Day == 0 {
 		return ""
 	}
-	return time.Unix(int64(p.Day)*24*3600, 0).UTC().Format(time.DateOnly)
+	return p.start().Format(time.DateOnly)
 }
+
+// start returns the start of the day of the period's first answer, which is in 1970 if that is unknown.
+func (p *period) start() time.Time { return time.Unix(int64(p.Day)*24*3600, 0).UTC() }
