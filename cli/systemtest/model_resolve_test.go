@@ -161,6 +161,7 @@ func (c *brokenCourse) states(students ...string) (all []wire.StudentView) {
 		})
 		view.Model.Learned = 0 // a position in the log
 		view.Masked = ""
+		view.Excluded = 0 // the states are compared with those of students who never gave the answers
 		all = append(all, view)
 	}
 	return all

@@ -51,6 +51,10 @@ type StudentView struct {
 
 	Work *StudentWork `json:"work,omitempty"` // present if the request has the parameter work
 
+	// Excluded is the number of further answers that do not count, because their question had a wrong key. It omits the
+	// exported answers that a run has already left out.
+	Excluded int `json:"excluded,omitempty"`
+
 	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
 
@@ -107,7 +111,8 @@ type StudentStanding struct {
 	Progress *StudentProgress `json:"progress,omitempty"` // see StudentView
 	Reviews  []string         `json:"reviews,omitempty"`  // see StudentView
 
-	Work *StudentWork `json:"work,omitempty"` // see StudentView
+	Work     *StudentWork `json:"work,omitempty"`     // see StudentView
+	Excluded int          `json:"excluded,omitempty"` // see StudentView
 
 	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
@@ -189,9 +194,9 @@ type NeededSkill struct {
 	Known *float64 `json:"known,omitempty"`
 }
 
-// SkillsReply has the display names of a deployed model's skills.
+// SkillsReply has the display names of a model's skills.
 type SkillsReply struct {
-	Model  string            `json:"model"`  // empty if the requested model is not deployed
+	Model  string            `json:"model"`  // empty if the requested model has no version
 	Models []string          `json:"models"` // all models that receive traffic, after the default model, which may be stopped
 	Names  map[string]string `json:"names"`  // by skill; skills without a display name are omitted
 }

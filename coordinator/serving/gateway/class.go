@@ -92,6 +92,7 @@ func (g *Gateway) encodeStanding(
 	}
 
 	standing.Answers = response.timeline.end()
+	standing.Excluded = response.timeline.joined.Omitted()
 	standing.Warning = response.timeline.warning
 	standing.Next = response.next
 	standing.Beyond = response.Beyond

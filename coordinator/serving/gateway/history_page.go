@@ -22,6 +22,7 @@ func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, respo
 	forEachRetry(answers, preceding, func(k int) { history[len(history)-1-k].Retry = true })
 	view.Answers = seen.end()
 	view.FromData = seen.joined.FromData()
+	view.Excluded = seen.joined.Omitted()
 	view.Older = begin
 	view.Warning = seen.warning
 

@@ -78,7 +78,7 @@ func (g *Gateway) predictCandidates(ctx context.Context, name, student string, s
 	if err != nil {
 		return nil, err
 	}
-	if g.hasNoModel(ctx, name, student) {
+	if g.hasNoModel(name) {
 		return g.assessWithoutModel(ctx, name, history, step.at)
 	}
 	response, err := g.askAbout(ctx, name, history, (*timeline).end, step)

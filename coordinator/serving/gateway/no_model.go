@@ -9,21 +9,14 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// hasNoModel reports whether the named model accepts attempts, but has no version that is serving. That is the case if
-// its deployment has no routes, or if it is not deployed and scopeForAttempts accepts its name. A name that
-// scopeForAttempts rejects is probably misspelt, so the result is false.
-func (g *Gateway) hasNoModel(ctx context.Context, name, student string) bool {
+// hasNoModel reports whether the named model has no version that is serving, because it is not deployed or has no routes.
+func (g *Gateway) hasNoModel(name string) bool {
 	m, err := g.find(name)
 	if err == nil {
 		return len(m.routes) == 0
 	}
 	apiErr, ok := errors.AsType[*wire.Error](err)
-	isNotDeployed := ok && apiErr.Code == wire.CodeNotFound
-	if !isNotDeployed {
-		return false
-	}
-	_, err = g.scopeForAttempts(ctx, name, student)
-	return err == nil
+	return ok && apiErr.Code == wire.CodeNotFound
 }
 
 // assessWithoutModel returns a response that has the student's answers and progress, but no predictions. The answers are those
@@ -59,5 +52,8 @@ func (g *Gateway) versionFor(name string, recorded *attempts.Recorded) (model st
 		}
 	}
 	model = recorded.Scope().Reader().Model
+	if model == "" { // the scope is the shared log
+		model = g.State.Read().ImpliedModel()
+	}
 	return model, g.expectedVersion(model)
 }

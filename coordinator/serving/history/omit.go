@@ -18,6 +18,9 @@ func (j *Joined) Without(omitted []uint64) *Joined {
 	return &kept
 }
 
+// Omitted returns the number of answers that Without has left out.
+func (j *Joined) Omitted() int { return len(j.omitted) }
+
 // IsOmitted reports whether the attempt with the given place is left out of the history.
 func (j *Joined) IsOmitted(place uint64) bool {
 	_, isOmitted := slices.BinarySearch(j.omitted, j.slotOf(place))

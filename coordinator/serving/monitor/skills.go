@@ -17,7 +17,7 @@ import (
 
 // serveSkills returns the display names of a model's skills. They come from the newest version, the current
 // dataset and the course's file of names, so that new names appear without a promotion. The response always lists the deployed
-// models. It has no names if the requested model has no traffic, or if its extraction is gone.
+// models. It has no names if the requested model has no version, or if its extraction is gone.
 func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	v := s.State.Read()
 	reply := wire.SkillsReply{Models: []string{}, Names: map[string]string{}}
@@ -30,15 +30,11 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 		reply.Models = slices.Insert(reply.Models, 0, name) // the default model is stopped
 	}
 
-	served, err := servedVersion(v, requestedModel(r))
-	if err != nil {
-		return reply, nil //nolint:nilerr // the caller still needs the list of models
-	}
-	newest, ok := v.VersionNamed(nil, served.Name, wire.Latest)
+	newest, ok := v.VersionNamed(nil, cmp.Or(requestedModel(r), v.ImpliedModel()), wire.Latest)
 	if !ok {
-		return reply, nil
+		return reply, nil // the caller still needs the list of models
 	}
-	reply.Model = served.Name
+	reply.Model = newest.Model
 
 	manifest, err := s.manifestOf(r.Context(), newest)
 	if err != nil {
@@ -47,7 +43,7 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	if err := s.addSkillNames(r.Context(), reply.Names, v.ExtractionOf(newest, manifest.Extraction), manifest.Skills); err != nil {
 		return reply, err
 	}
-	if err := s.addCurrentSkillNames(r.Context(), reply.Names, served.Name); err != nil {
+	if err := s.addCurrentSkillNames(r.Context(), reply.Names, newest.Model); err != nil {
 		return reply, err
 	}
 	return reply, s.addListedSkillNames(r.Context(), reply.Names, newest, manifest.Skills)
