@@ -127,3 +127,20 @@ test('without dates, a class shows its latest answers', async () => {
   await page.getByText('of 20 answers correct in this period').waitFor()
   await page.getByRole('img', { name: /^Skills by answer/ }).waitFor()
 })
+
+test('a stopped model keeps the exported answers, the exclusions and the names of its skills', async () => {
+  const readGrid = async () => {
+    await page.goto('about:blank')
+    await show(`${classHash(['s0', 's1', 's2'])}&period=all`, 'Class')
+    await page.getByText(/answers? (is|are) excluded/).waitFor()
+    await table('Students by skill').getByText(stuckOn).waitFor()
+    return (await table('Students by skill').locator('th, td:nth-child(2)').allInnerTexts()).sort()
+  }
+  cluster.run('deploy', 'stop', 'maths')
+  const { history } = await (await fetch(`${cluster.url}/v1/students/s0?model=ordered`)).json()
+  cluster.run('model', 'resolve', 'ordered', history[0].item, '--wrong-key')
+  cluster.run('deploy', 'start', 'ordered@1', '--default')
+  const before = await readGrid()
+  cluster.run('deploy', 'stop', 'ordered')
+  expect(await readGrid()).toEqual(before)
+})

@@ -60,7 +60,7 @@ export class Cluster {
   // guarded starts a coordinator with TLS and roles, and no workers. Users log in at the given issuer.
   static async guarded(issuer: string): Promise<Cluster> {
     const login = (url: string) =>
-      `login: {issuer: "${issuer}", client_id: cohort, groups: {research: viewer}, page: "${url}/"}`
+      `login: {issuer: "${issuer}", client_id: cohort, groups: {research: viewer, staff: teacher}, page: "${url}/"}`
     // With the default rules, the no-workers alert would fire after a minute and change the screens.
     const alerts = 'alerts: {keep_defaults: false, rules: [{name: broken, when: job-failed}]}'
     return Cluster.coordinator('c1', 'https', (url) => ['tls: {mode: on}', login(url), alerts])

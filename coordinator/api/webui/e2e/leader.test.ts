@@ -2,6 +2,7 @@ import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { launch } from './browser'
 import { Cluster } from './cluster'
+import { lessonOf, sendHistory } from './course'
 
 interface Coordinator {
   id: string
@@ -37,6 +38,11 @@ test('the page goes on when the leader ends', async () => {
   )
   if (!led || !follower) throw new Error('no coordinator leads')
 
+  const classScreen = await browser.newPage()
+  await sendHistory(follower, 'ada', lessonOf('Angles', '110', 0))
+  await classScreen.goto(`${follower.url}/#/class?student=ada&student=bob`)
+  await classScreen.getByText('1 of 1 student practised').waitFor()
+
   const page = await browser.newPage()
   await page.goto(follower.url)
   const before = follower.submit(graph('before'))
@@ -49,6 +55,9 @@ test('the page goes on when the leader ends', async () => {
   await orphan.getByRole('link', { name: before }).first().waitFor()
   all = all.filter((c) => c !== led)
   await led.close()
+  await classScreen.getByRole('button', { name: 'Refresh' }).click()
+  await classScreen.getByRole('cell', { name: '2/3', exact: true }).waitFor()
+  await classScreen.close()
   const after = follower.submit(graph('after'))
   await page.getByRole('link', { name: after }).first().waitFor()
   await page.getByRole('button', { name: `Stop ${after}` }).waitFor()

@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { awaitScreen, launch } from './browser'
 import type { Cluster } from './cluster'
-import { lessonOf, sendHistory, startCourse } from './course'
+import { type Attempt, lessonOf, sendHistory, startCourse } from './course'
 import { classHash } from './school'
 
 const failed = '0'.repeat(12)
@@ -84,6 +84,83 @@ test('the keyboard reaches the grid in four keys, and passes its headers in one'
   expect(await focusAfter('Tab')).toBe('failing')
   await page.getByRole('button', { name: 'Show all 15 skills' }).click()
   await expect.poll(columns).toHaveLength(15)
+})
+
+async function sendAll(prefix: string, all: Attempt[][]): Promise<string[]> {
+  for (const [k, history] of all.entries()) await sendHistory(cluster, `${prefix}${k}`, history)
+  return all.map((_, k) => `${prefix}${k}`)
+}
+
+test('the headline says that five answers each are too few', async () => {
+  await show(classHash(await sendAll('new', Array(3).fill(lessonOf('Ratios', '10010', 0)))))
+  expect(await page.locator('.takeaway h2').first().innerText()).toBe('Too few answers to say who needs help')
+})
+
+test('a student who fails all skills is listed, although the class is stuck on the worst of them', async () => {
+  const withOthers = (outcomes: string) => [
+    ...['Angles', 'Primes'].flatMap((skill, k) => lessonOf(skill, outcomes, 2 - k)),
+    ...lessonOf('Ratios', failed, 0),
+  ]
+  const ids = await sendAll('stuck', [withOthers('0000'), ...Array(6).fill(withOthers('1111'))])
+  await show(classHash(ids))
+  expect(await flagged()).toEqual(['stuck0'])
+
+  const lessons = page.getByRole('list', { name: 'Teach again' })
+  await lessons.getByRole('button', { name: 'Show students' }).click()
+  await expect.poll(() => lessons.getByRole('link').allInnerTexts()).toEqual(ids)
+})
+
+test('the forecast date and the skill filter follow the URL', async () => {
+  await show(hash)
+  await page.getByLabel('Filter skills').fill('Ratios')
+  await page.getByLabel('Forecast date').fill(`${new Date().getFullYear() + 2}-01-01`)
+  await page.getByText('Reviews are a forecast').waitFor()
+  await page.getByLabel('Filter skills').fill('Unit')
+  await page.goto(`${cluster.url}/#/${hash}&model=course`)
+  await expect.poll(() => page.getByLabel('Forecast date').inputValue()).toBe('')
+  await page.getByLabel('Filter skills').fill('Primes')
+  await page.goto(`${cluster.url}/#/${hash}&model=course&skills=Ratios`)
+  await expect.poll(() => page.getByLabel('Filter skills').inputValue()).toBe('Ratios')
+})
+
+test("both ways back from a student keep the grid's order, size and position", async () => {
+  const lessons = (k: number) => [
+    ...lessonOf('Angles', k % 2 ? '11' : '10', 1),
+    ...lessonOf('Primes', k % 3 ? '1' : '0', 0),
+  ]
+  const ids = await sendAll(
+    'many',
+    Array.from({ length: 45 }, (_, k) => lessons(k)),
+  )
+  await show(classHash([...ids, 'quick']))
+  const grid = page.getByRole('region', { name: 'Students by skill' })
+  await page.getByRole('button', { name: 'Show all 16 skills' }).click()
+  await page.getByRole('button', { name: 'Show all 46 students' }).click()
+  await grid.getByRole('button', { name: 'Primes' }).click()
+  await grid.locator('[aria-sort]').waitFor()
+  const last = grid.getByRole('link').last()
+  const describe = async () => ({
+    students: await grid.getByRole('link').allInnerTexts(),
+    skills: await columns(),
+    y: Math.round((await last.boundingBox())?.y ?? 0),
+  })
+  for (const goBack of [
+    () => page.goBack(),
+    () => page.getByRole('link', { name: 'Back to class' }).click(),
+  ]) {
+    await last.scrollIntoViewIfNeeded()
+    const before = await describe()
+    await last.click()
+    await awaitScreen(page, 'Student')
+    await goBack()
+    await grid.waitFor()
+    await expect.poll(describe).toEqual(before)
+  }
+})
+
+test.each([hash, 'students/failing?', 'items?'])('an unknown model is an error at %s', async (view) => {
+  await show(`${view}&model=cuorse`)
+  expect(await page.getByRole('alert').innerText()).toContain('cuorse')
 })
 
 test('a class whose histories may be incomplete gets a warning', async () => {

@@ -1,4 +1,4 @@
-// A minimal OpenID Connect provider for tests. It logs every visitor in as "ann" of the group "research".
+// A minimal OpenID Connect provider for tests. It logs every visitor in as "ann".
 
 import { createHash, generateKeyPairSync, randomUUID, sign } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
@@ -17,6 +17,7 @@ async function bodyOf(request: IncomingMessage): Promise<URLSearchParams> {
 }
 
 export class Provider {
+  groups = ['research'] // of the next visitor
   private readonly server: Server
   private readonly codes = new Map<string, URLSearchParams>()
 
@@ -79,7 +80,7 @@ export class Provider {
       aud: 'cohort',
       sub: 'ann',
       preferred_username: 'ann',
-      groups: ['research'],
+      groups: this.groups,
     }
     const payload = encode({ ...claims, iat: now, exp: now + 60, nonce: asked.get('nonce') })
     const text = `${encode({ alg: 'ES256', kid: 'k' })}.${payload}`

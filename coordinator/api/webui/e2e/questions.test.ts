@@ -114,6 +114,17 @@ test('a sound question loses its finding until that is undone', async () => {
   expect(await resolutions().count()).toBe(0)
 })
 
+test('a wrong key that ended before all answers leaves the finding', async () => {
+  await show()
+  await button(`Key was wrong ${broken}`).click()
+  await page.getByLabel('The key was wrong until').fill('2001-02-03T04:05')
+  await button('Exclude earlier answers').click()
+  await questions().getByText('That does not resolve this finding.').waitFor()
+  expect((await readBroken()).report.finding).toBe('wrong_key')
+  await button(`Undo ${broken}`).click()
+  await resolutions().waitFor({ state: 'detached' })
+})
+
 test('answers to a wrong key stop counting until that is undone', async () => {
   const attempts = [broken, 'q15'].map((item) => ({
     id: item,
@@ -137,7 +148,13 @@ test('answers to a wrong key stop counting until that is undone', async () => {
   await button('Exclude earlier answers').click()
   await resolutions().getByText('The key was wrong until').waitFor()
   expect(await counted()).toBe(1)
+  for (const view of ['class?student=s-1', 'students/s-1']) {
+    await page.goto('about:blank')
+    await page.goto(`${cluster.url}/#/${view}`)
+    await page.getByText('1 answer is excluded').waitFor()
+  }
 
+  await show()
   await button(`Undo ${broken}`).click()
   await expect.poll(counted).toBe(2)
 })

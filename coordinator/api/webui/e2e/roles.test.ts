@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { awaitScreen, launch } from './browser'
 import { Cluster } from './cluster'
 import { Provider } from './provider'
@@ -24,10 +24,10 @@ afterAll(async () => {
   provider.close()
 })
 
-async function logIn(token: string): Promise<Page> {
+async function logIn(token: string, view = ''): Promise<Page> {
   const context = await browser.newContext({ ignoreHTTPSErrors: true })
   const page = await context.newPage()
-  await page.goto(cluster.url)
+  await page.goto(`${cluster.url}/${view}`)
   await page.getByLabel('Token').fill(token)
   await page.getByRole('button', { name: 'Log in with a token' }).click()
   return page
@@ -158,6 +158,30 @@ test('a teacher sees the screens about students and questions, and no others', a
     await awaitScreen(page, heading)
     expect(await page.getByRole('alert').count(), screen).toBe(0)
   }
+  await page.context().close()
+})
+
+test('a teacher who logs in at the overview gets the Class screen', async () => {
+  const page = await logIn(cluster.run('token', 'create', 'gil', '--role', 'teacher', '-q'), '#/overview')
+  await awaitScreen(page, 'Class')
+  await page.context().close()
+})
+
+test('single sign-on brings a teacher to a bookmarked class', async () => {
+  const usual = provider.groups
+  provider.groups = ['staff']
+  onTestFinished(() => {
+    provider.groups = usual
+  })
+  const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage()
+  await page.request.post(`${cluster.url}/v1/students/ada/attempts`, {
+    headers: { Authorization: `Bearer ${cluster.run('token', 'create', 'quiz', '--role', 'app', '-q')}` },
+    data: { id: '1', skill: 'Angles', correct: true },
+  })
+  await page.goto(`${cluster.url}/#/class?student=ada`)
+  await page.getByRole('button', { name: /Log in at 127.0.0.1/ }).click()
+  await page.getByText('ann · teacher').waitFor()
+  await page.getByRole('table', { name: 'Students by skill' }).getByRole('link', { name: 'ada' }).waitFor()
   await page.context().close()
 })
 

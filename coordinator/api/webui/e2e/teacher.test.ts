@@ -163,6 +163,26 @@ test('where several models answer, a teacher chooses one', async () => {
   await page.getByRole('link', { name: 'maths@1' }).waitFor()
 })
 
+test('a bookmark keeps its model after the default has changed', async () => {
+  await show(classHash(ids), 'Class')
+  await expect.poll(() => page.url()).toContain('model=maths')
+  const bookmark = page.url()
+  cluster.run('deploy', 'start', 'classic@1', '--default')
+  await page.getByRole('link', { name: 'Questions', exact: true }).click()
+  await expect.poll(() => page.url()).toContain('#/items?model=classic')
+  await page.goto(bookmark)
+  await heatmap().getByRole('link', { name: 'amara' }).click()
+  await page.getByRole('link', { name: 'maths@1' }).waitFor()
+})
+
+test('the skill filter of the questions shows what is in effect, and ends with a change of model', async () => {
+  await show('items?model=maths&skill=Latin', 'Questions')
+  expect(await page.getByLabel('Skill').inputValue()).toBe('Latin')
+  await page.getByLabel('Model').selectOption('classic')
+  await page.getByRole('table', { name: 'Questions' }).waitFor()
+  expect(await page.getByLabel('Skill').inputValue()).toBe('')
+})
+
 test('the item report has a table and a plot', async () => {
   await show('items?model=maths', 'Questions')
   const first = page.getByRole('table', { name: 'Questions' }).locator('th button').nth(1)

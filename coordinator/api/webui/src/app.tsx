@@ -105,7 +105,8 @@ function Page({ who }: { who: WhoAmI }) {
   const main = useRef<HTMLElement>(null)
   const seen = screens.filter((s) => may(who, s.needs))
   const exists = route.parts.length === 0 || matchRoute(route.parts) !== undefined
-  const screen = exists ? seen.find((s) => s.name === (route.parts[0] ?? seen[0]?.name)) : undefined
+  const isHome = (route.parts[0] ?? 'overview') === 'overview' // a teacher's home is the Class screen
+  const screen = exists ? seen.find((s) => isHome || s.name === route.parts[0]) : undefined
   const at = route.parts.slice(0, 2).join('/')
   useEffect(() => {
     document.title = `${route.parts[1] ?? screen?.title ?? 'Page not found'} · cohort`

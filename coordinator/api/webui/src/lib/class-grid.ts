@@ -51,15 +51,28 @@ export function gridOf(standings: Standing[]): ClassGrid {
     .map((name) => summariseSkill(name, active))
     .sort((a, b) => b.mistaken + b.struggling.length - (a.mistaken + a.struggling.length))
   const shared = new Set(ranked.filter((k) => k.isClassProblem).map((k) => k.name))
-  const students = active
-    .map((s) => ({ ...s, helpWith: s.helpWith.filter((k) => !shared.has(k.name)) }))
-    .sort(byNeed)
+  const students = active.map((s) => ({ ...s, helpWith: ownTroubles(s, shared) })).sort(byNeed)
 
   // The first columns are the skills that the two lists name. The skills that trouble the most students follow.
   const toTeach = ranked.filter(needsTeaching).sort((a, b) => b.struggling.length - a.struggling.length)
   const named = students.flatMap((s) => ranked.find((k) => k.name === s.helpWith[0]?.name) ?? [])
   const skills = [...new Set([...toTeach, ...named, ...ranked])]
   return { students, absent: all.filter((s) => s.current.length === 0), skills, toTeach }
+}
+
+// ownTroubles returns the skills with which a student needs help, apart from the class's problems. The coordinator names
+// only a student's worst skills, so a class's problem can hide that the student fails the other skills too.
+function ownTroubles(s: Progress, shared: Set<string>): Skill[] {
+  const isOwn = (k: Skill) => !shared.has(k.name)
+  const named = s.helpWith.filter(isOwn)
+  if (named.length > 0 || s.helpWith.length === 0) return named
+  const others = s.current.filter(isOwn)
+  if (!isMostlyWrong(sumOf(others.map((k) => k.period)))) return []
+  return others.filter((k) => k.state !== done && errorsOf(k.period) > 0)
+}
+
+function isMostlyWrong(t: Counts): boolean {
+  return errorsOf(t) >= minErrors && errorsOf(t) > t.correct
 }
 
 function summariseSkill(name: string, active: ClassStudent[]): ClassSkill {
@@ -79,8 +92,7 @@ function summariseSkill(name: string, active: ClassStudent[]): ClassSkill {
 // isStruggle also covers a new skill, on which nobody has enough answers to be stuck.
 function isStruggle(k: Skill | undefined): boolean {
   if (!k || k.state === done) return false
-  const errors = errorsOf(k.period)
-  return k.state === stuck || (errors >= minErrors && errors > k.period.correct)
+  return k.state === stuck || isMostlyWrong(k.period)
 }
 
 function needsTeaching(k: ClassSkill): boolean {

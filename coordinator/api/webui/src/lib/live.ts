@@ -30,6 +30,7 @@ const mostLatest = 40
 
 function keep(path: string, value: unknown): void {
   if (path.startsWith('/v1/students/')) return // never show a cached estimate from a rolled-back version
+  if (path === '/v1/skills') return // never add a former default model to a URL
   latest.delete(path)
   latest.set(path, value)
   const oldest = latest.keys().next()

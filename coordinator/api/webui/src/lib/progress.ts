@@ -6,7 +6,7 @@ import type { Schemas, Student } from './types'
 
 export type Standing = Pick<
   Student,
-  'student' | 'answers' | 'model' | 'why' | 'warning' | 'progress' | 'work'
+  'student' | 'answers' | 'model' | 'why' | 'warning' | 'excluded' | 'progress' | 'work'
 >
 export type Counts = Schemas['OutcomeCounts']
 

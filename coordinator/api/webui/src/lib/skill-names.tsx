@@ -1,19 +1,46 @@
-// The display names of a model's skills.
+// The model of a teacher screen, and the display names of its skills.
 
 import { type ComponentChildren, createContext } from 'preact'
-import { useContext } from 'preact/hooks'
-import { useNow, useOnce } from './live'
+import { useContext, useEffect } from 'preact/hooks'
+import { Loaded } from '../ui/hint'
+import { type Live, useNow, useOnce } from './live'
+import { setQuery } from './route'
 import type { SkillNames } from './types'
 
 const refreshMs = 5_000
 
 const Names = createContext<SkillNames | undefined>(undefined)
 
-// WithSkillNames loads the names for its children. An empty model means the default model.
-export function WithSkillNames({ model, children }: { model: string; children: ComponentChildren }) {
-  const turn = Math.floor(useNow(refreshMs) / refreshMs)
-  const names = useOnce<SkillNames>(`/v1/skills?${new URLSearchParams({ model })}`, turn).value
+interface Props {
+  model: string // the URL parameter "model"
+  children: ComponentChildren
+}
+
+function useRefreshedNames(path: string): Live<SkillNames> {
+  return useOnce<SkillNames>(path, Math.floor(useNow(refreshMs) / refreshMs))
+}
+
+// WithModel loads the names of the URL's model for its children.
+export function WithModel({ model, children }: Props) {
+  if (!model) return <WithDefaultModel>{children}</WithDefaultModel>
+  return <WithSkillNames model={model}>{children}</WithSkillNames>
+}
+
+function WithSkillNames({ model, children }: Props) {
+  const names = useRefreshedNames(`/v1/skills?${new URLSearchParams({ model })}`).value
   return <Names.Provider value={names}>{children}</Names.Provider>
+}
+
+// WithDefaultModel adds the default model to the URL, so that a bookmark keeps its course. It shows its children only
+// if there is no such model, because each of their lookups is recorded in the audit trail.
+function WithDefaultModel({ children }: { children: ComponentChildren }) {
+  const names = useRefreshedNames('/v1/skills')
+  const model = names.value?.model
+  useEffect(() => {
+    if (model) setQuery('model', model)
+  })
+  if (!names.error && model !== '') return <Loaded live={model ? {} : names}>{() => null}</Loaded>
+  return <Names.Provider value={names.value}>{children}</Names.Provider>
 }
 
 // useServedModels returns the models that receive traffic, the default model first.

@@ -1,23 +1,23 @@
-import { useState } from 'preact/hooks'
 import { abbreviateHeader, maxHeaderLength } from '../lib/abbreviate'
 import { type ClassGrid, type ClassStudent, matchesFilter } from '../lib/class-grid'
 import { count } from '../lib/format'
+import { findGrid, gridCaption } from '../lib/grid-position'
 import { byUrgency, states } from '../lib/progress'
 import { setQuery } from '../lib/route'
 import { Clamp } from '../ui/clamp'
+import { QueryInput } from '../ui/query-input'
 import { Scroll } from '../ui/scroll'
 import { look } from '../ui/state'
 import type { LinkTo } from './class-lists'
 import { FirstRows, useSkillLabel } from './student-parts'
 
+const firstStudents = 40
 const firstSkills = 10 // number of columns that fit on a desktop screen
-const caption = 'Students by skill'
 
 // SkipToGrid lets keyboard users skip the controls and the lists.
 export function SkipToGrid() {
-  const focusGrid = () => document.querySelector<HTMLElement>(`[aria-label="${caption}"]`)?.focus()
   return (
-    <button type="button" class="skip" onClick={focusGrid}>
+    <button type="button" class="skip" onClick={() => findGrid()?.focus()}>
       Skip to the grid
     </button>
   )
@@ -58,9 +58,16 @@ function focusNeighbour(event: KeyboardEvent) {
   neighbour.querySelector('button')?.focus()
 }
 
-// Heatmap shows a grid of students by skills, both most urgent first.
-export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: string; linkTo: LinkTo }) {
-  const [showsAll, setShowsAll] = useState(false)
+interface HeatmapProps {
+  grid: ClassGrid
+  query: URLSearchParams
+  linkTo: LinkTo
+}
+
+// Heatmap shows a grid of students by skills, both most urgent first. The URL holds its filter, order and size.
+export function Heatmap({ grid, query, linkTo }: HeatmapProps) {
+  const filter = query.get('skills') ?? ''
+  const showsAll = query.get('columns') === 'all'
   const labelOf = useSkillLabel()
   const matching = grid.skills.map((k) => k.name).filter((name) => matchesFilter(labelOf(name), filter))
   const skills = showsAll ? matching : matching.slice(0, firstSkills)
@@ -69,16 +76,9 @@ export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: str
       <div class="title">
         <h2>Correct answers in this period</h2>
         <div class="actions">
-          <label class="inline">
-            Filter skills
-            <input
-              type="search"
-              defaultValue={filter}
-              onInput={(e) => setQuery('skills', e.currentTarget.value)}
-            />
-          </label>
+          <QueryInput label="Filter skills" inline type="search" param="skills" value={filter} />
           {matching.length > firstSkills && (
-            <button type="button" onClick={() => setShowsAll(!showsAll)}>
+            <button type="button" onClick={() => setQuery('columns', showsAll ? '' : 'all')}>
               {showsAll ? `Show ${firstSkills} skills` : `Show all ${count(matching.length)} skills`}
             </button>
           )}
@@ -93,7 +93,7 @@ export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: str
         <span class="dim">A colour judges all answers so far. The numbers cover only this period.</span>
       </p>
       {skills.length > 0 ? (
-        <Cells students={grid.students} skills={skills} linkTo={linkTo} />
+        <Cells students={grid.students} skills={skills} query={query} linkTo={linkTo} />
       ) : (
         <p>No skill in this period matches “{filter}”.</p>
       )}
@@ -101,9 +101,16 @@ export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: str
   )
 }
 
+interface CellsProps {
+  students: ClassStudent[]
+  skills: string[]
+  query: URLSearchParams
+  linkTo: LinkTo
+}
+
 // Cells is the grid's table. Clicking a skill sorts the students by it.
-function Cells({ students, skills, linkTo }: { students: ClassStudent[]; skills: string[]; linkTo: LinkTo }) {
-  const [by, setBy] = useState('')
+function Cells({ students, skills, query, linkTo }: CellsProps) {
+  const by = query.get('sort') ?? ''
   const labelOf = useSkillLabel()
   const labels = skills.map(labelOf)
   const isLong = (skill: string) => labelOf(skill).length > maxHeaderLength
@@ -115,18 +122,23 @@ function Cells({ students, skills, linkTo }: { students: ClassStudent[]; skills:
         aria-description={isLong(skill) ? labelOf(skill) : undefined}
         tabIndex={column === 0 ? 0 : -1}
         onKeyDown={focusNeighbour}
-        onClick={() => setBy(skill === by ? '' : skill)}
+        onClick={() => setQuery('sort', skill === by ? '' : skill)}
       >
         <Clamp whole={labelOf(skill)}>{abbreviateHeader(labelOf(skill), labels)}</Clamp>
       </button>
     </th>
   )
   return (
-    <FirstRows rows={skills.includes(by) ? sortBySkill(students, by) : students} first={40} noun="students">
+    <FirstRows
+      rows={skills.includes(by) ? sortBySkill(students, by) : students}
+      first={Math.max(firstStudents, Number(query.get('rows')) || 0)}
+      noun="students"
+      extended={(rows) => setQuery('rows', String(rows))}
+    >
       {(shown) => (
-        <Scroll label={caption} tall>
+        <Scroll label={gridCaption} tall>
           <table class="heatmap">
-            <caption class="unseen">{caption}</caption>
+            <caption class="unseen">{gridCaption}</caption>
             <thead>
               <tr>
                 <th scope="col">Student</th>

@@ -1,12 +1,13 @@
 // The short lists of the Class screen.
 
 import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import type { ClassGrid, ClassSkill } from '../lib/class-grid'
 import { count, plural } from '../lib/format'
 import { due, type Progress, rightOf, withState } from '../lib/progress'
 import { Clamp } from '../ui/clamp'
 import { type Column, Table } from '../ui/table'
-import { FirstRows, listOf, SkillList, SkillName } from './student-parts'
+import { FirstRows, isShortened, listOf, SkillList, SkillName } from './student-parts'
 
 // LinkTo returns a link to a student's screen.
 export type LinkTo = (student: string) => ComponentChildren
@@ -29,7 +30,6 @@ interface HelpProps {
 export function HelpToday({ grid, isPast, linkTo, shortId }: HelpProps) {
   const needy = grid.students.filter((s) => s.helpWith.length > 0)
   const beginners = grid.students.filter((s) => s.isTooEarly).map((s) => s.student)
-  const total = plural(grid.students.length + grid.absent.length, 'student')
   const columns: Column<Progress>[] = [
     { head: 'Student', main: true, cell: (s) => linkTo(s.student) },
     { head: 'Help with', cell: (s) => <MainTrouble of={s} peers={grid.skills.map((k) => k.name)} /> },
@@ -38,8 +38,7 @@ export function HelpToday({ grid, isPast, linkTo, shortId }: HelpProps) {
   return (
     <section class={needy.length > 0 ? 'takeaway reasons help' : 'takeaway'}>
       <h2>
-        <strong>{needy.length > 0 ? `${count(needy.length)} of ${total}` : 'No individual student'}</strong>{' '}
-        {isPast ? 'needed help in this period' : `${needy.length > 1 ? 'need' : 'needs'} help today`}
+        <HelpHeadline grid={grid} needy={needy.length} beginners={beginners.length} isPast={isPast} />
       </h2>
       {needy.length > 0 && (
         <FirstRows rows={needy} first={10} noun="students">
@@ -52,6 +51,31 @@ export function HelpToday({ grid, isPast, linkTo, shortId }: HelpProps) {
         </small>
       )}
     </section>
+  )
+}
+
+interface HeadlineProps {
+  grid: ClassGrid
+  needy: number
+  beginners: number // students with too few answers
+  isPast: boolean
+}
+
+// HelpHeadline says that nobody needs help only if at least half of the period's students could be judged.
+function HelpHeadline({ grid, needy, beginners, isPast }: HeadlineProps) {
+  if (needy === 0 && 2 * beginners > grid.students.length) {
+    return (
+      <>
+        <strong>Too few answers</strong> to say who {isPast ? 'needed' : 'needs'} help
+      </>
+    )
+  }
+  const total = plural(grid.students.length + grid.absent.length, 'student')
+  return (
+    <>
+      <strong>{needy > 0 ? `${count(needy)} of ${total}` : 'No individual student'}</strong>{' '}
+      {isPast ? 'needed help in this period' : `${needy > 1 ? 'need' : 'needs'} help today`}
+    </>
   )
 }
 
@@ -70,29 +94,41 @@ function MainTrouble({ of: { helpWith }, peers }: { of: Progress; peers: string[
   )
 }
 
-function describeGroup(k: ClassSkill, shortId: ShortId): ComponentChildren {
-  const ofAll = `of the ${count(k.students)} who practised it`
-  if (k.isClassProblem) return `Most of the class is stuck: ${count(k.stuck)} ${ofAll}`
-  return (
-    <StudentList
-      label={`Hard for ${count(k.struggling.length)} ${ofAll}`}
-      ids={k.struggling}
-      shortId={shortId}
-    />
-  )
+interface TeachProps {
+  skills: ClassSkill[]
+  shortId: ShortId
+  linkTo: LinkTo
 }
 
-// TeachAgain lists the skills on which a group of students struggles.
-export function TeachAgain({ skills, shortId }: { skills: ClassSkill[]; shortId: ShortId }) {
-  const entry = (k: ClassSkill) => (
-    <li key={k.name} class="trouble">
+// Lesson describes the group that struggles with a skill, and links to all its students on demand.
+function Lesson({ of: k, skills, shortId, linkTo }: TeachProps & { of: ClassSkill }) {
+  const [showsAll, setShowsAll] = useState(false)
+  const ofAll = `of the ${count(k.students)} who practised it`
+  const label = `Hard for ${count(k.struggling.length)} ${ofAll}`
+  const summary = k.isClassProblem ? (
+    `Most of the class is stuck: ${count(k.stuck)} ${ofAll}`
+  ) : (
+    <StudentList label={label} ids={k.struggling} shortId={shortId} />
+  )
+  return (
+    <li class="trouble">
       <strong>
         <SkillName of={k.name} peers={skills.map((each) => each.name)} />
       </strong>{' '}
       <span class="dim">({rightOf(k.period)} answers correct)</span>
-      <p>{describeGroup(k, shortId)}</p>
+      <p>{showsAll ? [`${label}: `, k.struggling.map((id, n) => [n > 0 && ', ', linkTo(id)])] : summary}</p>
+      {(k.isClassProblem || isShortened(k.struggling)) && (
+        <button type="button" class="quiet" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? 'Hide' : 'Show'} students
+        </button>
+      )}
     </li>
   )
+}
+
+// TeachAgain lists the skills on which a group of students struggles.
+export function TeachAgain(props: TeachProps) {
+  const { skills } = props
   return (
     <section class={skills.length > 0 ? 'takeaway help' : 'takeaway'}>
       <h2>
@@ -102,7 +138,9 @@ export function TeachAgain({ skills, shortId }: { skills: ClassSkill[]; shortId:
         <FirstRows rows={skills} first={3} noun="skills">
           {(shown) => (
             <ul class="help-reasons" aria-label="Teach again">
-              {shown.map(entry)}
+              {shown.map((k) => (
+                <Lesson key={k.name} of={k} {...props} />
+              ))}
             </ul>
           )}
         </FirstRows>

@@ -1,19 +1,21 @@
-import { useEffect, useMemo, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { abbreviateIds } from '../lib/abbreviate'
 import type { ApiError } from '../lib/api'
 import { type ClassWork, cleanIds, formatIds, parseIds, readClass } from '../lib/class'
 import { gridOf } from '../lib/class-grid'
 import { count, percent, plural } from '../lib/format'
+import { restoreGridPosition, saveGridPosition } from '../lib/grid-position'
 import type { Live } from '../lib/live'
 import { type Standing, sumOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
-import { WithSkillNames } from '../lib/skill-names'
+import { WithModel } from '../lib/skill-names'
 import { Clamp } from '../ui/clamp'
 import { Hint, Loaded } from '../ui/hint'
 import { Heatmap, SkipToGrid } from './class-heatmap'
 import { DueForReview, HelpToday, TeachAgain } from './class-lists'
 import {
   DateChoice,
+  ExcludedAnswers,
   forecastQuery,
   HistoryWarning,
   ModelChoice,
@@ -25,8 +27,16 @@ import {
 
 // ClassScreen shows the students that the URL lists. The cluster does not store classes.
 export function ClassScreen({ route }: { route: Route }) {
-  const ids = cleanIds(route.query.getAll('student'))
   const model = route.query.get('model') ?? ''
+  return (
+    <WithModel model={model}>
+      <ClassOfModel route={route} model={model} />
+    </WithModel>
+  )
+}
+
+function ClassOfModel({ route, model }: { route: Route; model: string }) {
+  const ids = cleanIds(route.query.getAll('student'))
   const date = route.query.get('at') ?? ''
   const length = route.query.get('period')
   const list = formatIds(ids)
@@ -43,7 +53,7 @@ export function ClassScreen({ route }: { route: Route }) {
     setEditing(false)
   }
   return (
-    <WithSkillNames model={model}>
+    <>
       <div class="title">
         <h1>Class</h1>
         {work.value && <SkipToGrid />}
@@ -80,7 +90,7 @@ export function ClassScreen({ route }: { route: Route }) {
           class. Each lookup is recorded in the audit trail.
         </Hint>
       )}
-    </WithSkillNames>
+    </>
   )
 }
 
@@ -111,6 +121,7 @@ function useClassWork(
 // Overview answers a teacher's two questions, and then shows the details.
 function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }) {
   const grid = useMemo(() => gridOf(all), [all])
+  useLayoutEffect(() => restoreGridPosition(String(query)), [])
   const { students, absent } = grid
   if (students.length === 0) return <Notes all={all} />
   const total = sumOf(students.map((s) => s.total))
@@ -120,6 +131,7 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
     <a
       class="student"
       href={link(['students', id]) + studentQuery}
+      onClick={() => saveGridPosition(String(query))}
       aria-description={shortId(id) === id ? undefined : id}
     >
       <Clamp whole={id}>{shortId(id)}</Clamp>
@@ -135,10 +147,10 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
       </p>
       <div class="verdicts">
         <HelpToday grid={grid} isPast={period.isPast} shortId={shortId} linkTo={linkTo} />
-        <TeachAgain skills={grid.toTeach} shortId={shortId} />
+        <TeachAgain skills={grid.toTeach} shortId={shortId} linkTo={linkTo} />
       </div>
       <Notes all={all} />
-      <Heatmap grid={grid} filter={query.get('skills') ?? ''} linkTo={linkTo} />
+      <Heatmap grid={grid} query={query} linkTo={linkTo} />
       {absent.length > 0 && (
         <p class="note">
           <strong>No answers in this period:</strong>{' '}
@@ -152,7 +164,7 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
 
 // Notes names the students whose answers or predictions are missing.
 function Notes({ all }: { all: Standing[] }) {
-  const unknown = all.filter((s) => s.answers === 0).map((s) => s.student)
+  const unknown = all.filter((s) => s.answers === 0 && !s.excluded).map((s) => s.student)
   const failed = all.filter((s) => s.answers > 0 && !s.model)
   return (
     <>
@@ -162,6 +174,7 @@ function Notes({ all }: { all: Standing[] }) {
           {noAnswersMeans}
         </p>
       )}
+      <ExcludedAnswers of={all} />
       <HistoryWarning of={all.find((s) => s.warning)?.warning} />
       {failed.length > 0 && <NoModel why={failed[0]?.why} students={failed.map((s) => s.student)} />}
     </>

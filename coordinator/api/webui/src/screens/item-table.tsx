@@ -66,7 +66,13 @@ export function ItemTable({ items, minStudents, chosen, choose, model, mayResolv
       <p>
         <Clamp>{i.finding ? i.reason || i.text : noFinding(i)}</Clamp>
       </p>
-      {i.resolution && <p class="dim">Resolved: {verdictOf(i.resolution)}</p>}
+      {i.resolution && (
+        <p class="dim">
+          {i.finding
+            ? `${verdictOf(i.resolution)} That does not resolve this finding.`
+            : `Resolved: ${verdictOf(i.resolution)}`}
+        </p>
+      )}
       {mayResolve && i.finding && <Resolve model={model} item={i.item} hasFinding changed={changed} />}
     </div>
   )

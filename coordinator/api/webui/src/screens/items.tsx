@@ -3,10 +3,11 @@ import { count, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { type Route, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
-import { useSkillName, WithSkillNames } from '../lib/skill-names'
+import { useSkillName, WithModel } from '../lib/skill-names'
 import { sortRows } from '../lib/sort'
 import type { Schemas } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
+import { QueryInput } from '../ui/query-input'
 import { ItemPlot } from './item-plot'
 import { Resolve, Resolved } from './item-resolution'
 import { type Item, ItemTable } from './item-table'
@@ -25,7 +26,7 @@ const typingPauseMs = 250
 export function ItemsScreen({ route }: { route: Route }) {
   const model = route.query.get('model') ?? ''
   return (
-    <WithSkillNames model={model}>
+    <WithModel model={model}>
       <div class="title">
         <h1>Questions</h1>
         <div class="actions filter">
@@ -33,7 +34,7 @@ export function ItemsScreen({ route }: { route: Route }) {
         </div>
       </div>
       <Questions key={model} model={model} query={route.query} />
-    </WithSkillNames>
+    </WithModel>
   )
 }
 
@@ -58,7 +59,7 @@ function Questions({ model, query }: { model: string; query: URLSearchParams }) 
   // The previous rows stay while the next ones load, so that the search field keeps the focus.
   const shown = useRef(report.value)
   shown.current = report.value ?? shown.current
-  if (report.error?.code === 'not_found') {
+  if (!model && report.error?.code === 'not_found') {
     return (
       <Hint title="No model is serving" command="cohort deploy start MODEL">
         This page shows the difficulty of each question, and finds wrong answer keys.
@@ -177,22 +178,21 @@ function Report({ reply, query, changed, showMore }: ReportProps) {
 
 function Filter({ skills, search, skill }: { skills: string[]; search: string; skill: string }) {
   const nameOf = useSkillName()
+  const choices = skill && !skills.includes(skill) ? [...skills, skill] : skills // a link may name any skill
   return (
     <div class="filter">
-      <label>
-        Search
-        <input
-          type="search"
-          placeholder="Question or skill"
-          defaultValue={search}
-          onInput={(e) => setQuery('search', e.currentTarget.value)}
-        />
-      </label>
+      <QueryInput
+        label="Search"
+        type="search"
+        param="search"
+        value={search}
+        placeholder="Question or skill"
+      />
       <label>
         Skill
         <select value={skill} onChange={(e) => setQuery('skill', e.currentTarget.value)}>
           <option value="">All skills</option>
-          {sortRows(skills, nameOf, false).map((id) => (
+          {sortRows(choices, nameOf, false).map((id) => (
             <option key={id} value={id}>
               {nameOf(id)}
             </option>

@@ -3,14 +3,15 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { distinctPartOf } from '../lib/abbreviate'
-import { count, moment } from '../lib/format'
+import { count, moment, plural } from '../lib/format'
 import { lengths, type Period } from '../lib/period'
-import type { Skill } from '../lib/progress'
+import type { Skill, Standing } from '../lib/progress'
 import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
 import { useServedModels, useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 import { breakAtUnderscores, Clamp } from '../ui/clamp'
+import { QueryInput } from '../ui/query-input'
 
 export const noAnswersMeans =
   'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
@@ -18,13 +19,17 @@ export const noAnswersMeans =
 // ModelChoice shows a selector if several models are serving, or if the URL's model is not serving.
 export function ModelChoice({ model }: { model: string }) {
   const served = useServedModels()
+  const choose = (name: string) => {
+    setQuery('skill', '') // the Questions screen's filter names a skill of the previous model
+    setQuery('model', name)
+  }
   const chosen = model || served[0] || ''
   const names = new Set([...served, chosen])
   if (names.size < 2 || served.length === 0) return null
   return (
     <label>
       Model
-      <select value={chosen} onChange={(e) => setQuery('model', e.currentTarget.value)}>
+      <select value={chosen} onChange={(e) => choose(e.currentTarget.value)}>
         {[...names].map((name) => (
           <option key={name}>{name}</option>
         ))}
@@ -88,20 +93,25 @@ export function HistoryWarning({ of: warning }: { of: string | undefined }) {
   )
 }
 
+// ExcludedAnswers says how many answers of the students do not count.
+export function ExcludedAnswers({ of: students }: { of: Standing[] }) {
+  const excluded = students.reduce((sum, s) => sum + (s.excluded ?? 0), 0)
+  if (excluded === 0) return null
+  return (
+    <p class="note">
+      <strong>
+        {plural(excluded, 'answer')} {excluded === 1 ? 'is' : 'are'} excluded,
+      </strong>{' '}
+      because an answer key was wrong. The Questions screen lists the resolved questions.
+    </p>
+  )
+}
+
 // DateChoice sets the URL parameter "at".
 export function DateChoice({ date }: { date: string }) {
-  return (
-    <label>
-      Forecast date
-      <input
-        type="date"
-        min={today()}
-        defaultValue={date}
-        onChange={(e) => setQuery('at', e.currentTarget.value)}
-      />
-      {date && !futureDay(date) && date !== today() && 'Choose today or a later date.'}
-    </label>
-  )
+  const isPast = date !== '' && !futureDay(date) && date !== today()
+  const note = isPast && 'Choose today or a later date.'
+  return <QueryInput label="Forecast date" type="date" param="at" value={date} min={today()} note={note} />
 }
 
 // AdviceBy names the model version that responded.
@@ -140,10 +150,14 @@ export function SkillName({ of: skill, peers }: { of: string; peers: string[] })
 // fewNames is the number of names to which a long list is shortened.
 const fewNames = 4
 
+// isShortened reports whether listOf omits names. It never omits just one.
+export function isShortened(all: unknown[]): boolean {
+  return all.length > fewNames + 1
+}
+
 // shorten returns the first entries of a long list, and a text for the rest.
 function shorten<T>(all: T[]): [shown: T[], rest: string] {
-  const more = all.length - fewNames
-  return more <= 1 ? [all, ''] : [all.slice(0, fewNames), ` and ${count(more)} more`]
+  return isShortened(all) ? [all.slice(0, fewNames), ` and ${count(all.length - fewNames)} more`] : [all, '']
 }
 
 export function listOf(names: string[]): string {
@@ -176,6 +190,7 @@ interface FirstProps<T> {
   rows: T[]
   first: number
   noun: string // in the plural
+  extended?: (rows: number) => void // is called with the new number of rows
   children: (shown: T[]) => ComponentChildren
 }
 
@@ -183,15 +198,19 @@ interface FirstProps<T> {
 const mostAtOnce = 200
 
 // FirstRows shows the first rows of a list, and more on demand.
-export function FirstRows<T>({ rows, first, noun, children }: FirstProps<T>) {
+export function FirstRows<T>({ rows, first, noun, extended, children }: FirstProps<T>) {
   const [most, setMost] = useState(first)
   const left = rows.length - most
+  const extend = () => {
+    setMost(most + mostAtOnce)
+    extended?.(most + mostAtOnce)
+  }
   return (
     <>
       {children(rows.slice(0, most))}
       {left > 0 && (
         <p>
-          <button type="button" onClick={() => setMost(most + mostAtOnce)}>
+          <button type="button" onClick={extend}>
             {left > mostAtOnce ? `Show ${mostAtOnce} more of` : 'Show all'} {count(rows.length)} {noun}
           </button>
         </p>

@@ -4,7 +4,7 @@ import { useOnce } from '../lib/live'
 import { latestAnswerMs, type Period, periodOf } from '../lib/period'
 import { progressOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
-import { WithSkillNames } from '../lib/skill-names'
+import { WithModel } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
 import { ProgressChart } from './student-chart'
@@ -12,6 +12,7 @@ import { History } from './student-history'
 import {
   AdviceBy,
   DateChoice,
+  ExcludedAnswers,
   forecastQuery,
   HistoryWarning,
   ModelChoice,
@@ -38,7 +39,7 @@ export function StudentScreen({ route }: { route: Route }) {
     else location.hash = link(['students', typed.trim()], classQuery)
   }
   return (
-    <WithSkillNames model={model}>
+    <WithModel model={model}>
       <div class="title">
         <h1>Student {id}</h1>
         {route.query.has('student') && <a href={link(['class'], classQuery)}>← Back to class</a>}
@@ -66,7 +67,7 @@ export function StudentScreen({ route }: { route: Route }) {
           audit trail.
         </Hint>
       )}
-    </WithSkillNames>
+    </WithModel>
   )
 }
 
@@ -97,9 +98,7 @@ function One({ id, model, query, setUndated }: OneProps) {
     <Loaded live={recent}>
       {(s) =>
         s.answers === 0 ? (
-          <Hint title={`No answers from ${id}${s.model ? ` for ${s.model.name}` : ''} yet`}>
-            {noAnswersMeans}
-          </Hint>
+          <NoAnswers student={s} />
         ) : (
           <>
             <Work
@@ -115,6 +114,15 @@ function One({ id, model, query, setUndated }: OneProps) {
   )
 }
 
+function NoAnswers({ student: s }: { student: Student }) {
+  if (s.excluded) return <ExcludedAnswers of={[s]} />
+  return (
+    <Hint title={`No answers from ${s.student}${s.model ? ` for ${s.model.name}` : ''} yet`}>
+      {noAnswersMeans}
+    </Hint>
+  )
+}
+
 // Work shows a student's current work, and then the earlier progress. `path` is the student's API path, with a query.
 function Work({ path, period, date }: { path: string; period: Period; date: string }) {
   const live = useOnce<Student>(
@@ -126,6 +134,7 @@ function Work({ path, period, date }: { path: string; period: Period; date: stri
       <>
         <TimeNotes period={period} date={date} />
         <HistoryWarning of={s.warning} />
+        <ExcludedAnswers of={[s]} />
         <Summary progress={progress} period={period} />
         <CurrentWork progress={progress} period={period.text} />
         <ProgressChart milestones={s.work?.milestones ?? []} />

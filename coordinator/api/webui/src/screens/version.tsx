@@ -112,7 +112,7 @@ function Found({ of: e, version: v }: { of: Evaluation; version: VersionView }) 
 
 // Curves loads the full evaluation report and shows its plots and tables.
 function Curves({ version: v, job, names }: { version: VersionView; job: string; names: [string, string] }) {
-  // A deployed model has the newest names. The job has names even if the model is not deployed.
+  // The model has the newest names. The job also has the names of skills that newer versions lack.
   const newest = useOnce<SkillNames>(`/v1/skills?${new URLSearchParams({ model: v.model })}`).value?.names
   const trained = useOnce<JobReport>(path('jobs', job, 'report')).value?.skill_names
   const nameOf = namerOf({ ...trained, ...newest })
