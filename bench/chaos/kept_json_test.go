@@ -47,6 +47,9 @@ func jsonDifferences(path string, got, want any) (found []string) {
 	if path == ".warning" && hasWarnings(fmt.Sprint(got), fmt.Sprint(want)) {
 		return nil
 	}
+	if path == ".importance" && got == nil { // the kept studies have too few trials for an estimate
+		return nil
+	}
 	if path == ".histories.waiting" { // it is advice about the current state, and is not stored
 		return nil
 	}

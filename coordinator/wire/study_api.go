@@ -16,7 +16,7 @@ type StudyView struct {
 	Submitted int64  `json:"submitted_ms"`
 	// Best is the best trial so far; nil before the first has ended.
 	Best       *Trial             `json:"best"`
-	Importance map[string]float64 `json:"importance,omitempty"` // set once the study has ended
+	Importance map[string]float64 `json:"importance,omitempty"` // set once the study has ended, if it has enough trials
 	Table      []TrialView        `json:"table,omitempty"`      // the trials, sorted by number
 }
 

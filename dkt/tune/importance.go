@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// MinImportanceTrials is the minimum number of results from which importance is estimated. It gives three bins of four
+// trials. Two bins cannot see an optimum in the middle of a range, so they would call the deciding hyperparameter unimportant.
+const MinImportanceTrials = 12
+
 // Importance returns the fraction of the objective's variance, from 0 to 1, that each hyperparameter explains by
 // itself. This is the first-order term of a functional ANOVA, corrected for chance (ε², Kelley 1935).
 //
@@ -13,6 +17,8 @@ import (
 // comparable. The n trials are divided into √n bins of equal size by each numeric hyperparameter, and equal values
 // share a bin. If the sampler made two hyperparameters correlated, each is also credited with some of the other's
 // effect.
+//
+// It returns nothing for fewer than MinImportanceTrials results, and omits a choice with fewer than two results per value.
 func (s Study) Importance(results []Result) map[string]float64 {
 	w := s.walkResults(results)
 	out := map[string]float64{}
@@ -24,12 +30,18 @@ func (s Study) Importance(results []Result) map[string]float64 {
 			points = append(points, p)
 		}
 	}
+	if len(value) < MinImportanceTrials {
+		return out
+	}
 	for k, d := range w.domains {
 		at := make([]float64, len(points))
 		for i, p := range points {
 			at[i] = p[k]
 		}
-		out[d.Name] = explainedVariance(value, binsOf(at, d.isChoice()))
+		bins := binsOf(at, d.isChoice())
+		if count := slices.Max(bins) + 1; 2*count <= len(value) {
+			out[d.Name] = explainedVariance(value, bins)
+		}
 	}
 	return out
 }
@@ -59,9 +71,6 @@ func binsOf(at []float64, choice bool) []int {
 // explainedVariance returns the fraction of the variance that lies between the bins, after subtracting (bins − 1) times
 // the within-bin mean square.
 func explainedVariance(value []float64, part []int) float64 {
-	if len(value) == 0 {
-		return 0
-	}
 	count := map[int]int{}
 	sum := map[int]float64{}
 	mean := 0.0
@@ -81,7 +90,7 @@ func explainedVariance(value []float64, part []int) float64 {
 		all += float64(of * of)
 	}
 	free := len(value) - len(count)
-	if free == 0 || !(all > 0) {
+	if !(all > 0) {
 		return 0
 	}
 	noise := float64(float64(len(count)-1) * (within / float64(free)))

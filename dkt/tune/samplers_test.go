@@ -153,6 +153,30 @@ func TestImportance_MatchesKnownVarianceFractions(t *testing.T) {
 	}
 }
 
+func TestImportance_NeedsEnoughTrials(t *testing.T) {
+	t.Parallel()
+	for trials, want := range map[int]bool{8: false, 11: false, 12: true} {
+		s := tune.Study{Sampler: tune.Random, Lag: trials, Trials: trials, Epochs: 1, Space: mixedSpace()}
+		_, results := finish(t, s, func(a tune.Action) tune.Result { return tune.Result{Value: numbers(t, a)["rate"]} })
+		if _, got := s.Importance(results)["rate"]; got != want {
+			t.Errorf("%d trials: has an importance = %t, want %t", trials, got, want)
+		}
+	}
+}
+
+func TestImportance_OmitsAChoiceWithOneTrialPerValue(t *testing.T) {
+	t.Parallel()
+	rate := tune.Param{Name: "rate"}
+	for k := range 12 {
+		rate.Values = append(rate.Values, fmt.Append(nil, k))
+	}
+	s := tune.Study{Sampler: tune.Grid, Lag: 12, Trials: 12, Epochs: 1, Space: []tune.Param{rate}}
+	_, results := finish(t, s, func(a tune.Action) tune.Result { return tune.Result{Value: numbers(t, a)["rate"]} })
+	if got := s.Importance(results); len(got) != 0 {
+		t.Errorf("importance = %v, want none", got)
+	}
+}
+
 // Studies are identical on every machine and in every release, so that a newer binary can continue a study. The
 // objective values are integers hashed from the parameters' text, because package math differs between machines.
 func TestStudy_MatchesGoldenTrials(t *testing.T) {

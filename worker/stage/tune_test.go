@@ -69,7 +69,7 @@ func TestStudy_CollectsTrialResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := out.Tune
-	if got.Number != 3 || math.Abs(got.Value-0.76) > 1e-9 || got.Failed != 1 || len(got.Trials) != len(in) || len(got.Importance) != 2 {
+	if got.Number != 3 || math.Abs(got.Value-0.76) > 1e-9 || got.Failed != 1 || len(got.Trials) != len(in) || len(got.Importance) != 0 {
 		t.Errorf("%+v", got)
 	}
 	for k, trial := range got.Trials[1:] {

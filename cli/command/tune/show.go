@@ -19,7 +19,7 @@ func (p *program) tuneShowCommand() *cli.Command {
 	c := p.Command("show", "JOB", "show a study's best hyperparameter values and hyperparameter importances",
 		session.ClientFlags(), p.tuneShow)
 	c.Description = `IMPORTANCE is the fraction of the variance between trials that a hyperparameter explains. It is
-available after the study ends. The table rounds the values; -o json has all digits.`
+available once a study of at least 12 trials ends. The table rounds the values; -o json has all digits.`
 	return c
 }
 

@@ -57,3 +57,17 @@ func TestStudyView_TakesBestTrialFromStudyResult(t *testing.T) {
 		t.Errorf("in a list: %+v", v)
 	}
 }
+
+func TestStudyView_OmitsStoredImportanceOfFewTrials(t *testing.T) {
+	for trials, want := range map[int]int{8: 0, 12: 1} {
+		l := startHalving(t, trials)
+		for number := range trials {
+			l.finishRung(l.addRung(number, 0), 0.6)
+		}
+		study := l.stage(jobfile.StudyStage)
+		study.Result = []byte(`{"tune": {"importance": {"train.lr": 0}}}`)
+		if got := jobview.Study(l.s.Read(), nil, &study, false).Importance; len(got) != want {
+			t.Errorf("%d trials: importance = %v, want %d figures", trials, got, want)
+		}
+	}
+}

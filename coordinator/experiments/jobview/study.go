@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dkt/tune"
 )
 
 // Study returns the user-facing view of a study. If table is true, it includes a table of the trials.
@@ -106,7 +107,9 @@ func nodesOf(tasks []*wire.Task) (nodes []string) {
 func markBestTrial(view *wire.StudyView, trials []wire.TrialView, result json.RawMessage) {
 	best := bestTrialSoFar(trials)
 	if study := wire.DecodeResult(result); study.Tune != nil {
-		view.Importance = study.Tune.Importance
+		if countScored(trials) >= tune.MinImportanceTrials { // earlier releases stored figures for any number of trials
+			view.Importance = study.Tune.Importance
+		}
 		chosen := slices.IndexFunc(trials, func(t wire.TrialView) bool { return t.Number == study.Tune.Number })
 		if chosen >= 0 {
 			best = trials[chosen]
@@ -120,6 +123,16 @@ func markBestTrial(view *wire.StudyView, trials []wire.TrialView, result json.Ra
 	for k := range trials {
 		trials[k].Best = trials[k].Number == best.Number
 	}
+}
+
+// countScored returns the number of trials that have a value.
+func countScored(trials []wire.TrialView) (count int) {
+	for _, trial := range trials {
+		if trial.Value != nil {
+			count++
+		}
+	}
+	return count
 }
 
 // canBeBest reports whether a trial has a value and has not failed.
