@@ -11,6 +11,8 @@ type DatasetCounts struct {
 	PerStudent AnswersPerStudent `json:"per_student"`
 	Months     []AnswersOf       `json:"months"`   // every month from the first to the last answer, such as "2026-03", in UTC
 	BySkill    []AnswersOf       `json:"by_skill"` // the 1,000 skills with the most answers, in descending order
+	// SkillNames has the display names of the listed skills. It omits skills without a display name.
+	SkillNames map[string]string `json:"skill_names,omitempty"`
 }
 
 // AnswersOf counts the answers of a month or a skill.
@@ -42,7 +44,7 @@ type DatasetLineage struct {
 	MoreJobs int            `json:"more_jobs,omitempty"` // number of further jobs that are not listed
 }
 
-// DatasetOrigin describes how the source was read by the newest job that created the dataset.
+// DatasetOrigin describes how the source was read by the first job that created the dataset.
 type DatasetOrigin struct {
 	Job      string          `json:"job"`
 	Source   string          `json:"source"` // human-readable description of the source, without secrets
@@ -50,6 +52,8 @@ type DatasetOrigin struct {
 	ReadAs   []string        `json:"read_as,omitempty"` // the detected format of the source
 	LeftOut  []LeftOut       `json:"left_out,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
+	// Later is true if the job that created the dataset was deleted, and Job has read the same answers again.
+	Later bool `json:"later,omitempty"`
 }
 
 // DatasetColumn maps a field of the events to a column of the source.

@@ -24,6 +24,8 @@ package wire
 type ModelView struct {
 	Model
 	List []ModelVersion `json:"list"`
+	// Cautions says, by version, why a version should not be deployed: it was rolled back, or it failed a gate.
+	Cautions map[int]string `json:"cautions,omitempty"`
 }
 
 // VersionView is a version with its evaluation.

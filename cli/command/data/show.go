@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,20 +114,21 @@ func (p *program) printCounts(d shownDataset) error {
 		return nil
 	}
 	skills := d.Counts.BySkill[:min(len(d.Counts.BySkill), shownRows)]
-	err := errors.Join(p.printAnswersOf("MONTH", d.Counts.Months), p.printAnswersOf("SKILL", skills))
+	err := errors.Join(p.printAnswersOf("MONTH", d.Counts.Months, nil), p.printAnswersOf("SKILL", skills, d.Counts.SkillNames))
 	if more := int(d.Skills) - len(skills); more > 0 {
 		p.Printf("and %s more\n", humanize.Plural(more, "skill"))
 	}
 	return err
 }
 
-func (p *program) printAnswersOf(what string, all []wire.AnswersOf) error {
+func (p *program) printAnswersOf(what string, all []wire.AnswersOf, displayNames map[string]string) error {
 	if len(all) == 0 {
 		return nil
 	}
 	var rows [][]string
 	for _, a := range all {
-		rows = append(rows, []string{humanize.OneLine(a.Name), humanize.GroupDigits(a.Answers), fractionCorrect(a.Right, a.Answers)})
+		name := cmp.Or(displayNames[a.Name], a.Name)
+		rows = append(rows, []string{humanize.OneLine(name), humanize.GroupDigits(a.Answers), fractionCorrect(a.Right, a.Answers)})
 	}
 	p.Printf("\n")
 	return p.PrintTable(what+" | ANSWERS | RIGHT", rows)

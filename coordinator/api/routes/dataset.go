@@ -41,7 +41,11 @@ func (a *api) getDatasetCounts(r *http.Request, v *state.View) (*wire.DatasetCou
 	if err != nil {
 		return nil, err
 	}
-	return a.counter.Count(r.Context(), d.ID)
+	counts, err := a.counter.Count(r.Context(), d.ID)
+	if err != nil {
+		return nil, err
+	}
+	return datasets.WithSkillNames(r.Context(), v, a.Blobs, d.ID, *counts)
 }
 
 func (a *api) getDatasetLineage(r *http.Request, v *state.View, on *state.Watch) (wire.DatasetLineage, error) {

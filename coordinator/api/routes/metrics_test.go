@@ -136,3 +136,16 @@ func TestCompare_HandlesManyRunsInOneRequest(t *testing.T) {
 	}
 	t.Logf("%d runs of 100 epochs in %v", runs, took)
 }
+
+func TestCompare_OmitsMissingJobsOnRequest(t *testing.T) {
+	b := newTrainingBench(t)
+	b.trainedJob("kept-a1", "kept", "lr: 0.01", 2)
+	var c wire.Comparison
+	b.get("/v1/compare?job=gone&job=kept-a1&omit_missing=true", &c)
+	if len(c.Runs) != 1 {
+		t.Errorf("got %d runs, want 1", len(c.Runs))
+	}
+	if diff := cmp.Diff([]string{"gone"}, c.Missing); diff != "" {
+		t.Errorf("missing jobs (-want +got):\n%s", diff)
+	}
+}

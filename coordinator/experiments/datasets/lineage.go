@@ -35,22 +35,42 @@ type Tracer struct {
 func (t Tracer) Trace(ctx context.Context, id string) (l wire.DatasetLineage, err error) {
 	stages := t.View.DatasetStages(t.Watch, id)
 	l.Jobs, l.MoreJobs = t.jobsOf(stages)
-	if s := findStage(stages, stagekind.Import, stagekind.Extract); s != nil {
-		l.Origin, err = t.originOf(s)
-	} else if s := findStage(stages, stagekind.Validate); s != nil {
-		l.Origin, err = t.originOfValidated(ctx, s)
+	creators := creatorsOf(stages)
+	if len(creators) == 0 {
+		return l, nil
+	}
+	first := creators[0]
+	if first.Kind == stagekind.Validate {
+		l.Origin, err = t.originOfValidated(ctx, first)
+	} else {
+		l.Origin, err = t.originOf(first)
+	}
+	if d, ok := t.View.Dataset(nil, id); ok && l.Origin != nil {
+		l.Origin.Later = first.CreateIndex > d.CreateIndex
 	}
 	return l, err
 }
 
-// findStage returns the first completed stage that has one of the given kinds, or nil.
-func findStage(stages []*wire.Stage, kinds ...stagekind.Kind) *wire.Stage {
+// creatorsOf returns the stages that have produced a dataset, in the order in which they ended. stages lists the
+// dataset's stages, newest first. A validation counts only if no stage has read the dataset from a source.
+func creatorsOf(stages []*wire.Stage) []*wire.Stage {
+	creators := doneStages(stages, stagekind.Import, stagekind.Extract)
+	if len(creators) == 0 {
+		creators = doneStages(stages, stagekind.Validate)
+	}
+	slices.Reverse(creators)
+	slices.SortStableFunc(creators, func(a, b *wire.Stage) int { return cmp.Compare(a.Ended, b.Ended) })
+	return creators
+}
+
+// doneStages returns the completed stages that have one of the given kinds.
+func doneStages(stages []*wire.Stage, kinds ...stagekind.Kind) (done []*wire.Stage) {
 	for _, s := range stages {
 		if s.Status == wire.Done && slices.Contains(kinds, s.Kind) {
-			return s
+			done = append(done, s)
 		}
 	}
-	return nil
+	return done
 }
 
 // jobsOf returns up to maxJobs of the jobs that the stages belong to, and the number of jobs omitted.
@@ -102,11 +122,11 @@ func validationOf(s *wire.Stage) *wire.ValidationResult {
 // originOfValidated returns the origin of a validated dataset. It describes the job's extraction and adds the events
 // that the validation quarantined.
 func (t Tracer) originOfValidated(ctx context.Context, s *wire.Stage) (*wire.DatasetOrigin, error) {
-	extract := findStage(t.View.Stages(t.Watch, s.Job), stagekind.Extract)
-	if extract == nil {
+	extracts := doneStages(t.View.Stages(t.Watch, s.Job), stagekind.Extract)
+	if len(extracts) == 0 {
 		return nil, nil //nolint:nilnil // the origin is unknown
 	}
-	o, err := t.originOf(extract)
+	o, err := t.originOf(extracts[0])
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,10 @@ package datasets
 import (
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/settings"
 )
@@ -39,5 +42,24 @@ func TestLineage_HidesStudentFileNamesFromViewers(t *testing.T) {
 				t.Errorf("%s, for one who sees students (%t): %+v", place, seesStudents, got)
 			}
 		}
+	}
+}
+
+func TestCreators_AreOrderedByTheirEnd(t *testing.T) {
+	t.Parallel()
+	newestFirst := []*wire.Stage{
+		{Job: "copy", Kind: stagekind.Import, Status: wire.Done, Ended: 30},
+		{Job: "cached", Kind: stagekind.Extract, Status: wire.Done, Ended: 20},
+		{Job: "first", Kind: stagekind.Validate, Status: wire.Done, Ended: 25},
+		{Job: "first", Kind: stagekind.Extract, Status: wire.Done, Ended: 20},
+		{Job: "retried", Kind: stagekind.Import, Status: wire.Done, Ended: 40},
+		{Job: "failed", Kind: stagekind.Import, Status: wire.Failed, Ended: 10},
+	}
+	var got []string
+	for _, s := range creatorsOf(newestFirst) {
+		got = append(got, s.Job)
+	}
+	if diff := cmp.Diff([]string{"first", "cached", "copy", "retried"}, got); diff != "" {
+		t.Errorf("creators (-want +got):\n%s", diff)
 	}
 }

@@ -43,6 +43,19 @@ func TestArtifacts_BehaveLikeFilesInDirectories(t *testing.T) {
 	}
 }
 
+func TestListArtifacts_ChangesWithContentOfTheSameSize(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	listWith := func(content string) string {
+		c.expect("PUT"+files+"/notes/auc.txt", content, "200 {}")
+		return c.send("GET"+files+"?path=notes", "").Body.String()
+	}
+	before := listWith("0.71")
+	if after := listWith("0.74"); after == before {
+		t.Errorf("the list is still %s, want another revision", after)
+	}
+}
+
 func TestMultipartUpload_SurvivesLeaderChange(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)

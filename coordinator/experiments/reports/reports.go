@@ -6,13 +6,13 @@
 package reports
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/experiments/datasets"
 	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
@@ -59,7 +59,7 @@ func (s *reports) serveReport(r *http.Request) (wire.JobReport, error) {
 		return wire.JobReport{}, err
 	}
 	report := wire.JobReport{Job: j.ID}
-	if report.Checks, err = s.readChecks(r.Context(), outputOf(v, j, "report", stagekind.Validate)); err != nil {
+	if report.Checks, err = s.readChecks(r.Context(), jobview.OutputOf(v, j.ID, "report", stagekind.Validate)); err != nil {
 		return wire.JobReport{}, err
 	}
 	found, err := s.summaryOf(r.Context(), v, j)
@@ -71,43 +71,14 @@ func (s *reports) serveReport(r *http.Request) (wire.JobReport, error) {
 	}
 	report.Skills = found.skills
 	report.SkillsLeftOut = found.skillsLeftOut
-	if report.SkillNames, err = s.readSkillNames(r.Context(), v, j, found.skills); err != nil {
+	var skills []string
+	for _, tested := range found.skills {
+		skills = append(skills, tested.Skill)
+	}
+	if report.SkillNames, err = datasets.ReadSkillNames(r.Context(), v, s.Blobs, j.ID, skills); err != nil {
 		return wire.JobReport{}, err
 	}
 	return report, nil
-}
-
-// readSkillNames returns the display names of the skills. It returns none if the job's names are no longer stored.
-func (s *reports) readSkillNames(ctx context.Context, v *state.View, j *wire.Job, skills []wire.TestedSkill) (map[string]string, error) {
-	names := map[string]string{}
-	hash := cmp.Or(outputOf(v, j, "skill-names", stagekind.SkillNames), outputOf(v, j, "extraction", stagekind.Extract))
-	if len(skills) == 0 || hash == "" || v.IsErased(hash) || v.IsWrittenOff(hash) {
-		return names, nil
-	}
-	stored, err := lake.ReadSkillNames(ctx, s.Blobs, hash)
-	if errors.Is(err, lake.ErrNotFound) {
-		return names, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the skill names of job %s: %w", j.ID, err)
-	}
-	for _, tested := range skills {
-		if name := stored.Find(tested.Skill); name != "" {
-			names[tested.Skill] = name
-		}
-	}
-	return names, nil
-}
-
-// outputOf returns the hash of a named output from the job's last stage of the given kind that has it. It ignores
-// folds, trials and erased outputs, and returns "" if there is no such output.
-func outputOf(v *state.View, j *wire.Job, output string, kind stagekind.Kind) (hash string) {
-	for _, stage := range v.Stages(nil, j.ID) {
-		if made := stage.Outputs[output]; stage.Kind == kind && stage.Of == "" && made != "" && made != wire.ErasedFile {
-			hash = made
-		}
-	}
-	return hash
 }
 
 func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.DataCheck, err error) {
@@ -136,9 +107,9 @@ var (
 
 // summaryOf returns the summary of a job's test predictions.
 func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*summary, error) {
-	hash := outputOf(v, j, "predictions", stagekind.Evaluate)
+	hash := jobview.OutputOf(v, j.ID, "predictions", stagekind.Evaluate)
 	if hash == "" {
-		hash = outputOf(v, j, "predictions", stagekind.Test)
+		hash = jobview.OutputOf(v, j.ID, "predictions", stagekind.Test)
 	}
 	if hash == "" {
 		return &summary{fault: errNoPredictions}, nil

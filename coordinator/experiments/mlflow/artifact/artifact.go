@@ -6,6 +6,8 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -39,6 +41,18 @@ func Size(parts []Part) (size int64) {
 		size += p.Size
 	}
 	return size
+}
+
+// Revision returns a short text that changes with a file's content, or "" for an empty file.
+func Revision(parts []Part) string {
+	if len(parts) == 0 {
+		return ""
+	}
+	sum := sha256.New()
+	for _, p := range parts {
+		sum.Write([]byte(p.Hash))
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:8])
 }
 
 // Write stores the content of r as parts. It streams the content and never holds a whole part in memory.
