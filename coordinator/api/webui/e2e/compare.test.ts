@@ -164,6 +164,7 @@ test("a job's trials are a table, and its gates do not push the AUCs off the scr
       .locator('circle')
       .count(),
   ).toBe(2)
+  expect(await page.getByText('importance').count()).toBe(0)
   await expectAccessible(page)
 
   await page.goto(`${cluster.url}/#/compare?run=${job}&run=${ranked[0]?.id}`)
@@ -199,4 +200,22 @@ test("a job is compared with a client's run", async () => {
     })
     .waitFor()
   await page.getByText('do not exist: gone').waitFor()
+})
+
+test('a comparison keeps its other jobs when a job is deleted', async () => {
+  await page.goto(`${cluster.url}/#/compare?job=${ranked[2]?.id}&job=${unfinished}`)
+  await expect.poll(() => rows().count()).toBe(2)
+  cluster.run('job', 'delete', unfinished)
+  await page.getByText(`do not exist: ${unfinished}`).waitFor()
+  expect(await rows().getByRole('link').allTextContents()).toEqual([ranked[2]?.id])
+})
+
+test.each([
+  [3, 'jobs/'],
+  [4, 'compare?job='],
+])('a view that was opened by a nickname survives its change: %i, %s', async (rank, view) => {
+  await page.goto(`${cluster.url}/#/${view}${nickname(rank)}`)
+  await page.waitForURL(`${cluster.url}/#/${view}${ranked[rank]?.id}`)
+  cluster.run('job', 'nickname', nickname(rank), `renamed-${rank}`)
+  await page.getByText(`renamed-${rank}`).first().waitFor()
 })

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -94,4 +94,31 @@ test('a log without dates says so, and a data set that is deleted goes', async (
   expect(await page.getByRole('region', { name: 'Months' }).count()).toBe(0)
   cluster.run('data', 'delete', id)
   await awaitScreen(page, 'Dataset not found')
+})
+
+test('a dataset names the file that it was first read from, and its skills by name', async () => {
+  const rows = Array.from(
+    { length: 600 },
+    (_, k) => `p${k % 30},q${k % 7},s${k % 4},${skills[k % 4]},${Number(k % 7 < 4)},${k}`,
+  )
+  writeFileSync(join(cluster.folder, 'term.csv'), `who,item,skill,title,correct,time\n${rows.join('\n')}\n`)
+  copyFileSync(join(cluster.folder, 'term.csv'), join(cluster.folder, 'copy.csv'))
+  const columns = 'student: who, item: item, skill: skill, skill_name: title, correct: correct, time: time'
+  const [first = ''] = ['term', 'copy'].map((name) => {
+    const data = `data: {events: ${name}.csv, columns: {${columns}}}`
+    const job = cluster.submit(
+      `name: ${name}\nkind: pipeline\n${data}\nmodel: {kind: rekt}\ntrain: {epochs: 1}\n`,
+    )
+    cluster.run('job', 'wait', job)
+    return job
+  })
+  const id = await open('term')
+  const created = page.getByText(/^Created /)
+  expect(await created.textContent()).toMatch(/ from term\.csv$/)
+  expect(await table('Answers by skill')).toContain('Linear equations')
+  expect(cluster.run('data', 'show', id)).toContain('Linear equations')
+
+  cluster.run('job', 'delete', first)
+  await page.getByText('read copy.csv').waitFor()
+  expect(await created.textContent()).not.toContain('from')
 })

@@ -46,6 +46,14 @@ async function promote(version: number): Promise<void> {
   await dialog().getByRole('button', { name: 'Promote' }).click()
 }
 
+test('the deploy dialog marks a version that failed a gate, and preselects another', async () => {
+  await page.goto(`${cluster.url}/#/serving`)
+  await page.getByRole('button', { name: 'Deploy a version' }).click()
+  expect(await dialog().getByRole('option').first().textContent()).toMatch(/^2, failed a gate, /)
+  expect(await dialog().getByRole('combobox').inputValue()).toBe('1')
+  await dialog().getByRole('button', { name: 'Cancel' }).click()
+})
+
 test('a version is promoted if it passes its gates', async () => {
   await page.goto(`${cluster.url}/#/models/dkt`)
   await page.getByText('No version is in production.').waitFor()
@@ -131,4 +139,12 @@ test('a gate that did not run says so', async () => {
   await page.goto(`${cluster.url}/#/models/dkt/1`)
   const row = page.getByRole('table', { name: 'Gates' }).getByRole('row', { name: /fold_spread/ })
   expect(await row.locator('.state').textContent()).toContain('not run')
+})
+
+test('the list of models shows a version that is registered while it is open', async () => {
+  await page.goto(`${cluster.url}/#/models`)
+  const newest = page.getByRole('row', { name: /^dkt/ }).locator('[data-head="Newest"]')
+  await newest.getByText(/@2 AUC/).waitFor()
+  cluster.runJob(pipeline(0.1, 3))
+  await newest.getByText(/@3 AUC/).waitFor()
 })

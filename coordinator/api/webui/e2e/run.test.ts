@@ -119,6 +119,14 @@ test.each(['scores.csv', 'scores.tsv', 'scores.json'])('%s is shown as a table',
     .toEqual(['name', 'Column 2', 'auc', 'tree, deep', '<b>x</b>', '0.74'])
 })
 
+test('a preview follows new content of the same size', async () => {
+  await upload(run, 'auc.txt', 'AUC 0.71')
+  await show('?file=auc.txt')
+  await page.getByText('AUC 0.71').waitFor()
+  await upload(run, 'auc.txt', 'AUC 0.74')
+  await page.getByText('AUC 0.74').waitFor()
+})
+
 test('only the beginning of a large file is read', async () => {
   const [response] = await Promise.all([
     page.waitForResponse((r) => r.url().endsWith('/artifacts/train.log')),
@@ -166,6 +174,24 @@ test('all metrics are shown, with NaN and infinity marked', async () => {
   await page.getByRole('img', { name: 'loss: 39 values from 1.000 to 0.025' }).waitFor()
   await page.getByText('NaN at step 20').waitFor()
   await page.getByText('Infinity 2 times, first at step 3').waitFor()
+})
+
+test('a comparison omits infinite values, and draws a run that has one point', async () => {
+  const short = await createRun(cluster, experiment, 'short', 3)
+  await post(cluster, 'runs/log-batch', { run_id: short, metrics: points('grad_norm', [5]) })
+  await page.goto(`${cluster.url}/#/compare?run=${run}&run=${short}&metric=grad_norm`)
+  const chart = page.getByRole('img', { name: 'trial: 3 values from 1.000 to 8.000' })
+  await page.getByText('Not drawn: NaN or infinite values of trial.').waitFor()
+  expect(await page.getByRole('table', { name: 'Latest metrics' }).innerText()).toMatch(
+    /grad_norm\s+Infinity/,
+  )
+  const hasSecondColor = (canvas: HTMLCanvasElement) => {
+    const color = getComputedStyle(canvas).getPropertyValue('--line-2').trim()
+    const rgb = [1, 3, 5].map((k) => Number.parseInt(color.slice(k, k + 2), 16))
+    const pixels = canvas.getContext('2d')?.getImageData(0, 0, canvas.width, canvas.height).data
+    return pixels?.some((_, k) => k % 4 === 0 && rgb.every((part, n) => pixels[k + n] === part))
+  }
+  await expect.poll(() => chart.locator('canvas').evaluate(hasSecondColor)).toBe(true)
 })
 
 test('a logged model has its versions, aliases and files', async () => {

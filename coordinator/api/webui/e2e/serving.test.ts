@@ -65,6 +65,19 @@ test('a canary gets its next step, and is rolled back', async () => {
   await expect.poll(() => shareOf(1)).toEqual(['100 %'])
 })
 
+test('a rolled-back version says who rolled it back, and is not preselected', async () => {
+  await page.getByRole('button', { name: 'Deploy a version' }).click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByRole('option', { name: /^2, rolled back, / }).waitFor({ state: 'attached' })
+  expect(await dialog.getByRole('combobox', { name: 'Version' }).inputValue()).toBe('')
+  await show(`models/${model}/2`, `${model}@2`)
+  await page
+    .locator('.verdict.wait')
+    .getByText('This version was rolled back by browser: seen enough')
+    .waitFor()
+  expect(await page.getByText('passed its gates but').count()).toBe(0)
+})
+
 test('production and traffic are rolled back together', async () => {
   const token = join(cluster.folder, 'data', 'admin.token')
   const force = ['--force', '--reason', 'the exam', '--token-file', token]
@@ -107,6 +120,35 @@ test('the traffic is charted, with the steps of rollouts', async () => {
   await expect.poll(chartsAfterRequest, { interval: 1_000 }).toBe(3)
   await page.getByText(/^Rollout steps .*@1: 100 % at \d\d:\d\d$/).waitFor()
   await expectAccessible(page)
+})
+
+test('a production version that has a part of the traffic is not said to be idle', async () => {
+  const token = join(cluster.folder, 'data', 'admin.token')
+  cluster.run('model', 'promote', `${model}@2`, '--force', '--reason', 'the exam', '--token-file', token)
+  const note = page.getByText('Version 2 is in production, but does not serve.')
+  await note.waitFor()
+  const canary = ['--strategy', 'canary', '--canary', '50', '--hold', '1h']
+  cluster.run('deploy', 'start', `${model}@2`, ...canary, '--detach')
+  await page
+    .getByRole('row', { name: `${model} @2` })
+    .getByText('50 %')
+    .waitFor()
+  expect(await note.count()).toBe(0)
+})
+
+test('a version without replicas can be rolled back to', async () => {
+  cluster.run('deploy', 'promote', model)
+  cluster.run('deploy', 'stop', `${model}@1`)
+  const first = page.getByRole('row', { name: `${model} @1` })
+  await first.waitFor({ state: 'detached' })
+  await page.getByRole('button', { name: `Roll back ${model}` }).click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByText('Version 1 will serve all students again, once its replicas have started.').waitFor()
+  await dialog.getByLabel('Reason').fill('second thoughts')
+  await dialog.getByRole('button', { name: 'Roll back' }).click()
+  await first.getByText('100 %').waitFor()
+  await show(`models/${model}/2`, `${model}@2`)
+  await page.getByText('This version was rolled back by browser: second thoughts').waitFor()
 })
 
 test('names of students and skills stay text', async () => {

@@ -7,6 +7,7 @@ export interface Live<T> {
   value?: T
   error?: ApiError // a permanent error; the request is not retried
   lost?: 'This coordinator' | 'The cluster' // what is not responding; the value may be stale
+  cached?: boolean // the value is from an earlier visit, and the first response is still pending
 }
 
 // leastGap is the minimum interval between requests, in milliseconds. It limits the load on a busy cluster.
@@ -121,9 +122,10 @@ interface Follower {
 
 const followers = new Map<string, Follower>()
 
-// share calls show with each new value of a path. It returns a function that unsubscribes.
-function share(path: string, wait: string, show: (live: Live<unknown>) => void): () => void {
-  const key = `${wait} ${path}`
+// share calls show with each new value of a path. It returns a function that unsubscribes. A new turn
+// reads the path again, even while other components still show the previous turn.
+function share(path: string, wait: string, turn: unknown, show: (live: Live<unknown>) => void): () => void {
+  const key = JSON.stringify([wait, turn, path])
   const known = followers.get(key)
   const f: Follower = known ?? { end: new AbortController(), shows: new Set() }
   f.shows.add(show)
@@ -151,11 +153,11 @@ export function useLive<T>(path: string | undefined, wait = '20s', turn: unknown
   const [live, setLive] = useState<{ path?: string | undefined; now: Live<T> }>({ now: {} })
   useEffect(() => {
     if (!path) return
-    return share(path, wait, (now) => setLive({ path, now: now as Live<T> }))
+    return share(path, wait, turn, (now) => setLive({ path, now: now as Live<T> }))
   }, [path, wait, turn])
   if (live.path === path) return live.now
   const value = path === undefined ? undefined : (latest.get(path) as T | undefined)
-  return value === undefined ? {} : { value }
+  return value === undefined ? {} : { value, cached: true }
 }
 
 // useOnce reads an API path once, retrying transient errors. It reads the path again whenever `turn` changes.

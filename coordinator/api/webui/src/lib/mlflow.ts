@@ -43,6 +43,7 @@ export interface Artifact {
   path: string
   is_dir: boolean
   file_size?: number
+  revision?: string // changes with the content
 }
 
 // callPath returns the path of an MLflow endpoint. `fields` are the query parameters of a GET request.
@@ -64,6 +65,12 @@ export function isSilent(r: RunInfo, now: number): boolean {
 export function runTime(r: RunInfo, now: number): number | undefined {
   const end = r.status === 'RUNNING' ? (isSilent(r, now) ? r.last_logged_time : now) : r.end_time
   return end && r.start_time ? end - r.start_time : undefined
+}
+
+// restoreInfinity returns a metric's value as it was logged. Like MLflow's server, the coordinator stores an infinity
+// as the largest float64.
+export function restoreInfinity(value: Metric['value']): Metric['value'] {
+  return typeof value === 'number' && Math.abs(value) === Number.MAX_VALUE ? String(value * Infinity) : value
 }
 
 // byName orders names with their numbers by value, so that layer2 comes before layer10.

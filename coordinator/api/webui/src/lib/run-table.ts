@@ -1,7 +1,7 @@
 // The table of the Runs screen: its columns, its sort order and the searches that fill it.
 
 import { withBody } from './api'
-import { callPath, type LoggedRun } from './mlflow'
+import { callPath, type LoggedRun, restoreInfinity } from './mlflow'
 import { link, parseRoute } from './route'
 
 // A Field names a column as MLflow's filters do: "metrics.auc", "params.lr", "tags.team" or "attributes.status".
@@ -30,7 +30,8 @@ export function splitField(field: Field): [kind: string, key: string] {
 export function fieldValue(run: LoggedRun, field: Field): string | number | undefined {
   const [kind, key] = splitField(field)
   if (kind !== 'metrics' && kind !== 'params' && kind !== 'tags') return undefined
-  return run.data[kind]?.find((entry) => entry.key === key)?.value
+  const value = run.data[kind]?.find((entry) => entry.key === key)?.value
+  return value === undefined ? undefined : restoreInfinity(value)
 }
 
 export function parentOf(run: LoggedRun): string | undefined {

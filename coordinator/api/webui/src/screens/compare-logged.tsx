@@ -10,7 +10,7 @@ import {
 } from '../lib/compare-logged'
 import { plural, significant } from '../lib/format'
 import { useNow, useOnce } from '../lib/live'
-import { callPath, type LoggedRun } from '../lib/mlflow'
+import { callPath, type LoggedRun, restoreInfinity } from '../lib/mlflow'
 import { setQuery } from '../lib/route'
 import { type Field, fieldValue, runLink, runName, splitField } from '../lib/run-table'
 import { save } from '../lib/save'
@@ -197,7 +197,8 @@ function Chart({ runs, metric, lit, light }: { runs: LoggedRun[]; metric: string
   )
   return (
     <Loaded live={history}>
-      {({ metrics: points }) => {
+      {({ metrics }) => {
+        const points = metrics.map((p) => ({ ...p, value: restoreInfinity(p.value) }))
         if (new Set(points.map((p) => p.run_id)).size === points.length)
           return <Bars runs={runs} metric={metric} />
         const { x, lines, stepless } = overlayHistories(ids, points)

@@ -16,6 +16,7 @@ import type { TestDifference } from '../lib/findings'
 import { plural } from '../lib/format'
 import { type Live, useLive, useOnce, usePolled } from '../lib/live'
 import { callPath } from '../lib/mlflow'
+import { useJobIDsInURL } from '../lib/nicknames'
 import { link, type Route, setQuery } from '../lib/route'
 import { isJob, type RunPage } from '../lib/run-table'
 import { save } from '../lib/save'
@@ -78,9 +79,7 @@ function Found({ ids, query, experiments }: Selection & { experiments: string[] 
         const jobs = runs.filter(isJob).map((r) => ['job', r.info.run_id])
         return (
           <>
-            {missing.length > 0 && (
-              <p class="note wait">These runs were deleted or do not exist: {missing.join(', ')}</p>
-            )}
+            <Missing ids={missing} />
             {jobs.length < runs.length ? (
               <LoggedComparison runs={runs} query={query} />
             ) : (
@@ -91,6 +90,11 @@ function Found({ ids, query, experiments }: Selection & { experiments: string[] 
       }}
     </Loaded>
   )
+}
+
+function Missing({ ids }: { ids: string[] | null | undefined }) {
+  if (!ids?.length) return null
+  return <p class="note wait">These runs were deleted or do not exist: {ids.join(', ')}</p>
 }
 
 // Choose lists the job names, each with a link that compares all its runs. Individual runs are selected on
@@ -131,13 +135,16 @@ function Choose() {
 }
 
 function Runs({ of, query }: { of: string[][]; query: URLSearchParams }) {
-  const live = useLive<Comparison>(`/v1/compare?${new URLSearchParams(of)}`)
+  const live = useLive<Comparison>(`/v1/compare?${new URLSearchParams(of)}&omit_missing=true`)
+  useJobIDsInURL(live, (c) => c.runs)
   return (
     <Loaded live={live}>
       {(c) => {
-        if (c.runs.length === 0) return <Hint title="No run has this name" command="cohort job list" />
+        if (c.runs.length === 0 && !c.missing)
+          return <Hint title="No run has this name" command="cohort job list" />
         return (
           <>
+            <Missing ids={c.missing} />
             <SkippedRuns runs={c.runs.filter((r) => r.skipped)} />
             {c.runs.some((r) => !r.skipped) && <Side of={c} query={query} />}
           </>

@@ -1,6 +1,7 @@
 import type { AnswersOf, Counts } from '../lib/datasets'
 import { count, percent, plural } from '../lib/format'
 import { Bar } from '../ui/bar'
+import { Name } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { Table } from '../ui/table'
 
@@ -83,7 +84,13 @@ export function Students({ of: s }: { of: Counts['per_student'] }) {
   )
 }
 
-export function Skills({ skills, all }: { skills: AnswersOf[]; all: number }) {
+interface SkillsProps {
+  skills: AnswersOf[]
+  all: number
+  nameOf: (skill: string) => string
+}
+
+export function Skills({ skills, all, nameOf }: SkillsProps) {
   const share = (s: AnswersOf) => s.right / s.answers
   return (
     <section>
@@ -97,8 +104,8 @@ export function Skills({ skills, all }: { skills: AnswersOf[]; all: number }) {
             {
               head: 'Skill',
               main: true,
-              sort: (s) => s.name,
-              cell: (s) => s.name,
+              sort: (s) => nameOf(s.name),
+              cell: (s) => <Name of={nameOf(s.name)} />,
             },
             { head: 'Answers', num: true, sort: (s) => s.answers, cell: (s) => count(s.answers) },
             {

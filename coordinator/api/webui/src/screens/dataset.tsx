@@ -3,6 +3,7 @@ import type { Counts, Dataset, Lineage, Origin } from '../lib/datasets'
 import { count, fromNow, moment, percent, plural } from '../lib/format'
 import { useLive, useNow, useOnce } from '../lib/live'
 import { link } from '../lib/route'
+import { namerOf } from '../lib/skill-names'
 import { Name } from '../ui/clamp'
 import { Copy, Hint, Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
@@ -46,7 +47,7 @@ function Details({ set: d }: { set: Dataset }) {
       </div>
       <p class="dim">
         Created <time title={moment(d.created_ms)}>{fromNow(d.created_ms, now)}</time>
-        {origin && <span class="place"> from {origin.source}</span>}
+        {origin && !origin.later && <span class="place"> from {origin.source}</span>}
       </p>
       {origin?.warnings?.map((w) => (
         <p key={w} class="note wait">
@@ -60,7 +61,7 @@ function Details({ set: d }: { set: Dataset }) {
             {c.months.length > 0 && <Months months={c.months} />}
             <div class="halves">
               <Students of={c.per_student} />
-              <Skills skills={c.by_skill} all={d.skills} />
+              <Skills skills={c.by_skill} all={d.skills} nameOf={namerOf(c.skill_names)} />
             </div>
           </>
         )}

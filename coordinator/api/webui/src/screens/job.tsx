@@ -3,6 +3,7 @@ import type { JobReport } from '../lib/findings'
 import { duration, fromNow, moment } from '../lib/format'
 import { hasTraining } from '../lib/jobs'
 import { useLive, useNow, useOnce } from '../lib/live'
+import { useJobIDsInURL } from '../lib/nicknames'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
@@ -34,6 +35,7 @@ const views: [name: string, title: string][] = [
 export function JobScreen({ route }: { route: Route }) {
   const [, id = '', view = ''] = route.parts
   const job = useLive<Job>(`/v1/jobs/${encodeURIComponent(id)}`, '2s')
+  useJobIDsInURL(job, (j) => [j])
   return (
     <Loaded live={job}>
       {(j) => (

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { count, significant } from '../lib/format'
 import { useOnce } from '../lib/live'
-import { callPath, type LoggedRun, type Metric, metricsOf } from '../lib/mlflow'
+import { callPath, type LoggedRun, type Metric, metricsOf, restoreInfinity } from '../lib/mlflow'
 import { setQuery } from '../lib/route'
 import { Curve } from '../ui/curve'
 import { Loaded } from '../ui/hint'
@@ -89,8 +89,7 @@ function LatestValues({ metrics }: { metrics: Metric[] }) {
 }
 
 function Value({ value }: { value: Metric['value'] }) {
-  // Like MLflow's server, the coordinator stores an infinity as the largest float64.
-  const n = Math.abs(Number(value)) === Number.MAX_VALUE ? Number(value) * Infinity : Number(value)
+  const n = Number(restoreInfinity(value))
   return (
     <dd title={String(n)}>{Number.isFinite(n) ? significant(n) : <State of="warned" text={String(n)} />}</dd>
   )

@@ -9,7 +9,7 @@ import { Act } from '../ui/act'
 import { Loaded } from '../ui/hint'
 import { Scroll } from '../ui/scroll'
 
-// FilePreview shows an artifact and offers it for download. It reads the file again only if its size changes, because
+// FilePreview shows an artifact and offers it for download. It reads the file again only if its content changes, because
 // the audit log records every read.
 export function FilePreview({ url, file }: { url: string; file: Artifact }) {
   const [preview, setPreview] = useState<Live<Preview>>({})
@@ -23,7 +23,7 @@ export function FilePreview({ url, file }: { url: string; file: Artifact }) {
       (err) => end.signal.aborted || setPreview({ error: new ApiError('internal', err.message) }),
     )
     return () => end.abort()
-  }, [url, file.file_size])
+  }, [url, file.revision])
   const loaded = preview.value !== undefined
   useEffect(() => {
     box.current?.scrollIntoView({ block: 'nearest' })

@@ -64,7 +64,7 @@ function Idle({ models }: { models: Model[] }) {
               <a href={link(['models', m.name])}>{m.name}</a>
               <small>{plural(countVersions(m), 'version')}</small>
             </div>
-            {operator && <Deploy key={m.versions} model={m.name} />}
+            {operator && <Deploy model={m} />}
           </li>
         ))}
       </ul>
@@ -80,6 +80,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
   const operator = useMay('operator')
   const versions = d.versions ?? []
   const base = versions.find((v) => v.percent > 0 && v.version !== d.next)
+  const servesProduction = versions.some((v) => v.percent > 0 && v.version === of?.production)
   return (
     <section class="deployment">
       <div class="title">
@@ -90,10 +91,10 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
           <State of={d.status} />
         </span>
         {d.default && <span class="dim">default model</span>}
-        {operator && <DeployActions deployment={d} versions={of?.versions ?? 0} />}
+        {operator && <DeployActions deployment={d} model={of} />}
       </div>
       {d.reason && d.status !== 'live' && d.status !== 'shifting' && <p class="note">{d.reason}</p>}
-      {of && base && base.version !== of.production && (
+      {of && base && !servesProduction && (
         <p class="note wait">
           {of.production
             ? `Version ${of.production} is in production, but does not serve.`

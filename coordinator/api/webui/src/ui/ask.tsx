@@ -5,6 +5,7 @@ export interface Field {
   label: string
   value?: string | undefined
   choices?: [value: string, label: string][]
+  prompt?: string // stands before the choices, so that the user must choose
   type?: 'date' | 'datetime-local' | 'number' | 'password'
   limits?: { min?: string | number; max?: string | number }
   optional?: boolean
@@ -121,7 +122,8 @@ function Input({ field: f }: { field: Field }) {
     )
   }
   return (
-    <select name={f.name}>
+    <select name={f.name} required={f.prompt !== undefined}>
+      {f.prompt && <option value="">{f.prompt}</option>}
       {f.choices.map(([value, label]) => (
         <option key={value} value={value} selected={value === f.value}>
           {label}

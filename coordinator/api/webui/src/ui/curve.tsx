@@ -102,6 +102,20 @@ function rangeOfX(u: uPlot, min: number, max: number): [number, number] {
   return only !== undefined && second === undefined ? [only - 1, only + 1] : [min, max]
 }
 
+// isolatedPoints returns the indexes of the values that no line segment reaches.
+function isolatedPoints(points: (number | null | undefined)[], sparse = false): number[] {
+  const has = (k: number) => typeof points[k] === 'number'
+  const known = [...points.keys()].filter(has)
+  if (sparse) return known.length === 1 ? known : []
+  return known.filter((k) => !has(k - 1) && !has(k + 1))
+}
+
+// dotIsolated returns a uPlot filter that gives a dot to each value that would otherwise be invisible.
+function dotIsolated(line: Line): uPlot.Series.Points.Filter {
+  return (u, series, showsAll) =>
+    showsAll ? null : isolatedPoints(Array.from(u.data[series] ?? []), line.sparse)
+}
+
 function scaleOfY(p: Props): uPlot.Scale {
   if (p.shares) return { range: [0, 1] }
   return p.fromZero ? { range: (_u, _min, max) => [0, 1.1 * max || 1] } : {}
@@ -173,7 +187,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
         spanGaps: l.sparse ?? false,
         points: l.dots
           ? { show: true, size: 3, width: 0, fill: strokeOf(l, k, props) }
-          : { show: p.x.length < 3 },
+          : { show: p.x.length < 3, filter: dotIsolated(l), fill: strokeOf(l, k, props) },
         ...(p.steps && uPlot.paths.stepped ? { paths: uPlot.paths.stepped({ align: 1 }) } : {}),
         ...(l.dashed ? { dash: [5, 4] } : {}),
         value: (_: uPlot, v: number | null) => (v === null ? '–' : text(v, 4)),
