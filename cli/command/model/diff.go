@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"cohort/cli/modelref"
 	"cohort/cli/session"
 	"cohort/cli/textfit"
+	"cohort/coordinator/wire"
 )
 
 // modelDiff is the JSON output of "model diff".
@@ -40,10 +42,13 @@ func (p *program) modelDiffCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		d := modelDiff{
-			A: modelref.RefOf(&a.ModelVersion), B: modelref.RefOf(&b.ModelVersion),
-			Fields: fields.Compare(versionFields(a), versionFields(b)),
+		fieldsA, fieldsB := versionFields(a), versionFields(b)
+		jobs, err := api.Compare(c.Context, []string{a.Job, b.Job}, false)
+		if err == nil && len(jobs.Runs) == 2 { // only the manifests have the settings of a deleted job
+			useEffectiveSettings(fieldsA, jobs.Effective, 0)
+			useEffectiveSettings(fieldsB, jobs.Effective, 1)
 		}
+		d := modelDiff{A: modelref.RefOf(&a.ModelVersion), B: modelref.RefOf(&b.ModelVersion), Fields: fields.Compare(fieldsA, fieldsB)}
 		if p.Format == "json" {
 			return p.PrintJSON(d)
 		}
@@ -123,4 +128,20 @@ func versionFields(s ModelShowOutput) map[string]string {
 		all["evaluation.gain"] = fmt.Sprint(s.Found.Gain)
 	}
 	return all
+}
+
+// useEffectiveSettings replaces the model's and the training's settings among a version's fields with the differing values that
+// the given run of a comparison has used.
+func useEffectiveSettings(all map[string]string, differing []wire.ComparedSetting, run int) {
+	isSetting := func(field, _ string) bool { return strings.HasPrefix(field, "spec.") || strings.HasPrefix(field, "train.") }
+	maps.DeleteFunc(all, isSetting)
+	for _, s := range differing {
+		field := s.Key
+		if name, ok := strings.CutPrefix(field, "model."); ok {
+			field = "spec." + name
+		}
+		if isSetting(field, "") && s.Values[run] != nil {
+			all[field] = fields.Of(s.Values[run])[""]
+		}
+	}
 }

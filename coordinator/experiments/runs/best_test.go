@@ -37,11 +37,13 @@ func (m measuredJob) sample(t *testing.T) sample {
 	return sampleOf(stages, SettingsOf(&wire.Job{Spec: "name: a\n" + m.file}, result).Effective, result)
 }
 
-func TestSample_DiffersOnlyInStudentsAndAnswers(t *testing.T) {
+func TestSample_DiffersOnlyInDataAndStudents(t *testing.T) {
 	const monday = "data: {events: monday.csv}\n"
 	const tuesday = "data: {events: tuesday.csv}\n"
 	const filtered = "data: {events: monday.csv, filter: [{column: class, keep: [b]}]}\n"
 	const erased = "data: {events: '" + jobfile.ErasedReference + "'}\n"
+	upload := fmt.Sprintf("data: {events: 'sha256:%064d'}\n", 1)
+	history := upload + "kind: pipeline\nsource: {kind: attempts}\n"
 	first := measuredJob{file: monday}
 	for _, c := range []struct {
 		name string
@@ -59,8 +61,11 @@ func TestSample_DiffersOnlyInStudentsAndAnswers(t *testing.T) {
 		{"another seed", first, measuredJob{split: wire.Split{Seed: 2}}, otherStudents},
 		{"another fold file", measuredJob{folds: "a"}, measuredJob{folds: "b"}, otherStudents},
 		{"an unused seed", measuredJob{folds: "a"}, measuredJob{folds: "a", split: wire.Split{Seed: 2}}, ""},
-		{"a source that has grown", first, measuredJob{file: monday, dataset: 1, valid: 30}, otherValidAnswers},
-		{"other test answers", first, measuredJob{test: 30}, otherTestAnswers},
+		{"a source that has grown", first, measuredJob{file: monday, dataset: 1, valid: 30}, otherData},
+		{"a model that predicts fewer answers", first, measuredJob{valid: 30, test: 30}, ""},
+		{"the same upload with other counts", measuredJob{file: upload}, measuredJob{file: upload, dataset: 1, valid: 30}, ""},
+		{"an upload and new attempts", measuredJob{file: history}, measuredJob{file: history, dataset: 1, valid: 30}, otherData},
+		{"a training window", first, measuredJob{split: wire.Split{TrainWindow: 1}}, otherStudents},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := c.a.sample(t).differenceFrom(c.b.sample(t)); got != c.want {
