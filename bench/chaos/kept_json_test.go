@@ -50,6 +50,9 @@ func jsonDifferences(path string, got, want any) (found []string) {
 	if path == ".importance" && got == nil { // the kept studies have too few trials for an estimate
 		return nil
 	}
+	if strings.HasSuffix(path, ".reason") && isWaitingReason(got) && isWaitingReason(want) { // the view words it by today's workers
+		return nil
+	}
 	if path == ".histories.waiting" { // it is advice about the current state, and is not stored
 		return nil
 	}
@@ -87,3 +90,5 @@ func hasWarnings(got, want string) bool {
 	}
 	return true
 }
+
+func isWaitingReason(value any) bool { return strings.Contains(fmt.Sprint(value), "waits ") }

@@ -42,7 +42,8 @@ func (s *schemas) of(t reflect.Type) object {
 	case reflect.TypeFor[[]byte]():
 		return object{"type": "string", "contentEncoding": "base64"}
 	case reflect.TypeFor[wire.RawResult]():
-		return s.of(reflect.TypeFor[wire.JobResult]())
+		s.of(reflect.TypeFor[wire.JobResult]())              // names the type for clients
+		return s.structOf(reflect.TypeFor[wire.JobResult]()) // unlike a reference, this can stay "object or null"
 	case reflect.TypeFor[wire.SkillList]():
 		return s.of(reflect.TypeFor[[]string]())
 	case reflect.TypeFor[wire.SkillName]():

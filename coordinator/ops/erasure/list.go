@@ -2,6 +2,7 @@ package erasure
 
 import (
 	"net/http"
+	"slices"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/retrain"
@@ -32,7 +33,7 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	v := s.State.Read()
 	r = wire.ForgottenReply{Students: v.ForgottenStudents(nil), Waiting: []string{}, Disks: []string{}}
 	if waiting := s.waiting.Load(); waiting != nil {
-		r.Waiting = append(r.Waiting, *waiting...)
+		r.Waiting = append(r.Waiting, awaitedJobs(v, *waiting, IsDue(v, s.Now()))...)
 	}
 	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v, s.Now()) {
 		r.Blocked = (*failed).Error()
@@ -46,4 +47,13 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	r.Disks = append(r.Disks, awaited...)
 	r.AbsentWorkers = absent
 	return r, err
+}
+
+// awaitedJobs returns the jobs that the erasures still wait for, given those that the last pass has found. Only another pass
+// renews that list, so without a due pass the jobs that have ended are left out.
+func awaitedJobs(v *state.View, found []string, isPassDue bool) []string {
+	return slices.DeleteFunc(slices.Clone(found), func(id string) bool {
+		j, ok := v.Job(nil, id)
+		return !isPassDue && (!ok || j.Status.Final())
+	})
 }
