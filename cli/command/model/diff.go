@@ -133,7 +133,9 @@ func versionFields(s ModelShowOutput) map[string]string {
 // useEffectiveSettings replaces the model's and the training's settings among a version's fields with the differing values that
 // the given run of a comparison has used.
 func useEffectiveSettings(all map[string]string, differing []wire.ComparedSetting, run int) {
-	isSetting := func(field, _ string) bool { return strings.HasPrefix(field, "spec.") || strings.HasPrefix(field, "train.") }
+	isSetting := func(field, _ string) bool {
+		return strings.HasPrefix(field, "spec.") || strings.HasPrefix(field, "train.")
+	}
 	maps.DeleteFunc(all, isSetting)
 	for _, s := range differing {
 		field := s.Key

@@ -52,6 +52,9 @@ func (p *program) tuneShow(c *cli.Context) error {
 		}
 		rows[k] = []string{name, report.PlainValue(s.Best.Params[name]), importance}
 	}
+	if len(s.Importance) == 0 {
+		defer p.Inform(`importance is estimated once a search of at least 12 trials has ended; "cohort tune extend" adds trials`)
+	}
 	return p.PrintTable("SETTING | BEST | IMPORTANCE", rows)
 }
 

@@ -11,9 +11,9 @@ import (
 	"cohort/dataplane"
 )
 
-// newClusterWithoutTraffic returns a cluster whose only model is registered, but is neither deployed nor the default.
+// newClusterWithoutTraffic returns a cluster whose only model is not the default, and has the given further records.
 // The student ann has exported answers to q1, q2 and q3, and the key of q2 was wrong.
-func newClusterWithoutTraffic(t *testing.T) *fakeCluster {
+func newClusterWithoutTraffic(t *testing.T, records ...string) *fakeCluster {
 	t.Helper()
 	o := newFakeCluster(t, "")
 	snapshot := strings.Builder{}
@@ -22,6 +22,7 @@ func newClusterWithoutTraffic(t *testing.T) *fakeCluster {
 	lines = append(lines[:len(lines)-1],
 		`{"table":"models","record":{"name":"m","versions":1,"production":1}}`,
 		`{"table":"versions","record":{"model":"m","version":1}}`)
+	lines = append(lines, records...)
 	lines = append(lines, fmt.Sprintf(`{"end":true,"count":%d}`, len(lines)-1), "")
 	if err := o.State.Restore(strings.NewReader(strings.Join(lines, "\n"))); err != nil {
 		t.Fatal(err)
@@ -44,7 +45,7 @@ func newClusterWithoutTraffic(t *testing.T) *fakeCluster {
 }
 
 func TestStudentView_KeepsExportsAndExclusionsWithoutTraffic(t *testing.T) {
-	o := newClusterWithoutTraffic(t)
+	o := newClusterWithoutTraffic(t, `{"table":"deployments","record":{"model":"m"}}`)
 	for _, query := range []string{"", "?model=m"} {
 		view := readAs[wire.StudentView](t, o, "/v1/students/ann"+query)
 		if view.Answers != 2 || view.Excluded != 1 {
@@ -71,5 +72,15 @@ func TestStudentRoutes_RejectUnknownModel(t *testing.T) {
 				t.Errorf("%s with model %s: got %d %s, want 404", c.path, model, status, text)
 			}
 		}
+	}
+}
+
+func TestStudentView_IgnoresModelThatWasNeverDeployed(t *testing.T) {
+	o := newClusterWithoutTraffic(t)
+	if got := o.State.Read().ImpliedModel(); got != "" {
+		t.Errorf("implied model = %q, want none", got)
+	}
+	if _, class, _ := o.send("/v1/students/standing", `{"students":["ann"]}`); strings.Contains(class, `"excluded":1`) {
+		t.Errorf("class = %s, want no answers of the trial's data", class)
 	}
 }
