@@ -61,6 +61,7 @@ func (c *newCourse) store(job string) {
 
 func (c *newCourse) trigger() (job string) {
 	c.t.Helper()
+	sleep(time.Millisecond) // a run's ID has its time, and a whole run can take no simulated time
 	r, err := c.api.TriggerSchedule(c.t.Context(), "physics")
 	if err != nil {
 		c.t.Fatal(err)
