@@ -91,7 +91,7 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 	if n.Pool != t.view().poolOf(s) {
 		return refuseWith(wire.CodeConflict, "node %s is not in the pool of job %s", n.ID, s.Job)
 	}
-	if !permits(n, s) {
+	if !isPermittedToRun(n, s) {
 		return refuseWith(wire.CodeConflict, "node %s allows no exec stages, so it cannot run stage %s/%s", n.ID, s.Job, s.Name)
 	}
 	running := listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID)

@@ -64,7 +64,7 @@ func shortenJobGates(v *state.View, j *wire.JobView) {
 	j.Reason = v.ShortenGates(j.ID, j.Reason)
 	var why string
 	if json.Unmarshal(j.Result["why"], &why) == nil && why != "" {
-		j.Result["why"] = encode(v.ShortenGates(j.ID, why))
+		j.Result["why"] = encodeJSON(v.ShortenGates(j.ID, why))
 	}
 }
 
@@ -84,8 +84,8 @@ func addReleaseAdvice(v *state.View, j *wire.JobView) {
 	switch {
 	case !ok:
 	case version.Stage != wire.Production:
-		j.Result["why"] = encode(v.AdviseOnRelease(version, j.ID))
+		j.Result["why"] = encodeJSON(v.AdviseOnRelease(version, j.ID))
 	case j.Result["why"] != nil:
-		j.Result["why"] = encode(state.ExplainInProduction(version))
+		j.Result["why"] = encodeJSON(state.ExplainInProduction(version))
 	}
 }

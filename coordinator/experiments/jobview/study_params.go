@@ -26,7 +26,7 @@ func describeSearchedValues(v *state.View, j *wire.JobView) {
 	for k, trial := range result.Trials {
 		result.Trials[k].Params = searchedValues(v, nil, firstRung, settings.Tune, trial.Params)
 	}
-	j.Result["tune"] = encode(result)
+	j.Result["tune"] = encodeJSON(result)
 }
 
 // findFirstRung returns the stage of the first trial's first rung. A run that has skipped its training has no trials of its own. The
@@ -65,7 +65,7 @@ func derivedValue(v *state.View, w *state.Watch, s *wire.Stage, key string) json
 	}
 	// An unfinished stage has no result, and a result from below feature level 25 lacks the field.
 	if epochs := v.Epochs(w, s); key == "train.lr" && len(epochs) > 0 {
-		return encode(epochs[0].Rate)
+		return encodeJSON(epochs[0].Rate)
 	}
 	return json.RawMessage(`"auto"`)
 }

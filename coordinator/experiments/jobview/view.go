@@ -161,8 +161,8 @@ func stagesToShow(stages []*wire.Stage, limit int) []*wire.Stage {
 	return picked
 }
 
-// encode returns the JSON of a value that is known to have an encoding.
-func encode(value any) json.RawMessage {
+// encodeJSON returns the JSON of a value that is known to have an encoding.
+func encodeJSON(value any) json.RawMessage {
 	text, _ := json.Marshal(value)
 	return text
 }

@@ -98,7 +98,8 @@ func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
 		full := decodeAs[wire.StudentView](l.view(""))
 		student := advice.NewCourse(nil, nil).NewStudent()
 		for _, a := range slices.Backward(decodeAs[wire.StudentView](l.want200(http.MethodGet, "?limit=100", "")).History) {
-			student.Add(&progress.Answer{Question: wire.Question{Skill: a.Skill, Item: a.Item}, Correct: a.Correct, Moment: dataplane.Moment{Time: a.Time}})
+			question := wire.Question{Skill: a.Skill, Item: a.Item}
+			student.Add(&progress.Answer{Question: question, Correct: a.Correct, Moment: dataplane.Moment{Time: a.Time}})
 		}
 		for _, s := range selections {
 			query := s.Query().Encode()
