@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/gossip"
+	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
@@ -38,13 +39,15 @@ func listen(t *testing.T) net.Listener {
 // longLease is longer than any test takes, even on a busy machine.
 const longLease = 10 * time.Minute
 
-// startSingle starts a single-coordinator cluster over TCP, with its data in dir.
+// startSingle starts a single-coordinator cluster over TCP, with its data in dir, and waits until it accepts jobs.
+// A new cluster responds to reads a moment earlier.
 func startSingle(t *testing.T, dir string, lease time.Duration, change ...func(*coordinator.Config)) *coordinator.Node {
 	t.Helper()
 	n, err := tryStartSingle(t, dir, lease, change...)
 	if err != nil {
 		t.Fatal(err)
 	}
+	poll.UntilNoError(t, "the cluster's start", func() error { return service.CheckStarted(n.State().Read()) })
 	return n
 }
 
