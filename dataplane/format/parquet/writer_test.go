@@ -2,7 +2,9 @@ package parquet_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"testing"
 
@@ -124,5 +126,47 @@ func TestWriter_MarksTheRootAsRequired(t *testing.T) {
 	}
 	if got := r.MetaData().Schema.Root().RepetitionType(); got != arrowparquet.Repetitions.Required {
 		t.Errorf("repetition = %v, want required", got)
+	}
+}
+
+// The library stops using a dictionary that exceeds 1 MiB, in the middle of the column.
+func TestWriter_KeepsValuesThatOutgrowTheDictionary(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	w, err := parquet.NewWriter(&out, []parquet.Field{{Name: "student"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var want []string
+	for k := range 40_000 {
+		text := fmt.Sprintf("%080d", k/2)
+		valid := k%7 != 0
+		w.Columns[0].AddText(text, valid)
+		if !valid {
+			text = "null"
+		}
+		want = append(want, text)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, readOnlyColumn(t, out.Bytes())); diff != "" {
+		t.Errorf("cells (-want +got):\n%s", diff)
+	}
+}
+
+func TestWriter_ReturnsTheErrorOfItsOutput(t *testing.T) {
+	t.Parallel()
+	reader, pipe := io.Pipe()
+	if err := reader.Close(); err != nil {
+		t.Fatal(err)
+	}
+	w, err := parquet.NewWriter(pipe, []parquet.Field{{Name: "student"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.Columns[0].AddText("s1", true)
+	if err := w.Close(); !errors.Is(err, io.ErrClosedPipe) {
+		t.Errorf("Close() = %v, want %v", err, io.ErrClosedPipe)
 	}
 }
