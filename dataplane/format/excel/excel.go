@@ -1,9 +1,7 @@
 // Package excel reads the rows of an Excel workbook (.xlsx, .xlsm) as strings.
 //
 // It streams the sheet from the ZIP file, so neither the file nor the sheet is held in memory or
-// written to disk. The tests write their workbooks with Excelize, but Excelize is unsuitable for
-// reading: its row iterator does not report a cell's type or number format, and it mistakes a
-// corrupt sheet for a short sheet.
+// written to disk. The tests write their workbooks with Excelize.
 package excel
 
 import (

@@ -3,7 +3,8 @@
 //
 // It does not use the providers' SDKs. They would make up half of the binary's packages, and they
 // expose three different interfaces for the few operations needed here: listing, range reads of one
-// object version, and uploads.
+// object version, and uploads. Amazon's SDK would replace only 193 lines, because the retries must
+// stay for Google and Azure, and gocloud.dev would add 44 modules, including a second Arrow.
 package objectstore
 
 import (
