@@ -19,13 +19,14 @@ const SecondsPerDay = 24 * 60 * 60
 
 // AppendTime appends a time as RFC 3339 in UTC, with microseconds.
 func AppendTime(buf []byte, t time.Time) []byte {
-	return t.UTC().AppendFormat(buf, "2006-01-02T15:04:05.999999Z07:00")
+	return t.UTC().Truncate(time.Microsecond).AppendFormat(buf, time.RFC3339Nano) // several times as fast as another layout
 }
 
 // AppendLocalTime appends a wall-clock time as RFC 3339 without a zone. The UTC fields of t hold the wall-clock time.
 // The mapper interprets the result in data.columns.time_zone.
 func AppendLocalTime(buf []byte, t time.Time) []byte {
-	return t.UTC().AppendFormat(buf, "2006-01-02T15:04:05.999999")
+	buf = AppendTime(buf, t)
+	return buf[:len(buf)-len("Z")]
 }
 
 // AppendFloat appends the shortest decimal number that gives the same value, without an exponent.
