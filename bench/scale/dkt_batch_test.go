@@ -18,7 +18,7 @@ train: {workers: {min: %[2]d, max: %[2]d}, batch: %d, epochs: 2%s}
 `
 
 // BenchmarkScaleBatch measures the train stage of dkt on throttled workers: one worker with the default batch, and
-// eight workers with the default batch and with the manual's large batch. The links are those of
+// eight workers with the default batch and with the batch of a large log. The links are those of
 // BenchmarkScaleThrottled. Its defaults are -students 5000 -skills 120 -rounds 3.
 func BenchmarkScaleBatch(b *testing.B) {
 	const slowdown = 2 * throttleSlots

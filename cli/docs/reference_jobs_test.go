@@ -164,6 +164,8 @@ func modelDefault(r keyRow, kind string, spec jobfile.Spec) string {
 		return "must be set"
 	case r.path == "train.batch" && spec.Train.Batch == 0, r.path == "train.lr" && spec.Train.LR == 0:
 		return "by dataset size"
+	case r.path == "train.patience" && spec.Train.Patience == jobfile.PatienceBySize:
+		return "by dataset size"
 	case r.path == "train.epochs" && spec.Train.ChoosesLength():
 		return fmt.Sprintf("%d to %d", spec.Train.Epochs, spec.Train.MaxEpochs())
 	default:
@@ -174,8 +176,9 @@ func modelDefault(r keyRow, kind string, spec jobfile.Spec) string {
 // onlyModelOf returns the only kind of model that supports a key, or "" if both kinds do.
 func onlyModelOf(r keyRow) string {
 	rules := jobfile.DefaultSpecOf(jobfile.ReKT).WithCurrentRules().NamedRules()
+	shared := jobfile.DefaultSpecOf(jobfile.DKT).WithCurrentRules().NamedRules()
 	switch {
-	case slices.Contains(rules, r.path):
+	case slices.Contains(rules, r.path) && !slices.Contains(shared, r.path):
 		return jobfile.ReKT
 	case strings.Contains(r.text, "(`dkt` only)"):
 		return jobfile.DKT

@@ -33,6 +33,10 @@ func (s Spec) ImpliedDefaults() Spec {
 
 	for _, r := range allRules() {
 		omitted := s
+		if s.scalesWithLog() {
+			omitted.Open = s.openKeys()
+			omitted.Train = s.Train.ForLogSize(0)
+		}
 		omitted.DefaultEpochs = s.omitsEpochs()
 		*r.field(&omitted) = ""
 		omitted = omitted.WithCurrentRules()
@@ -40,6 +44,13 @@ func (s Spec) ImpliedDefaults() Spec {
 	}
 	if s.Model.Describe().Rules && s.Train.Schedule == Falling && !s.Train.ChoosesLength() {
 		d.Train.Epochs = 0 // by default, training chooses the number, so every fixed number is a choice
+	}
+	if s.scalesWithLog() { // the file would omit these keys if training chose their values
+		d.Train.Patience = PatienceBySize
+		if s.suitsLargeBatch() {
+			d.Train.Batch = 0
+			d.Train.LR = 0
+		}
 	}
 	return d
 }

@@ -37,6 +37,13 @@ func (s Spec) defaults() Spec {
 	if s.Train.Schedule != Falling {
 		d.Train = d.Train.WithoutFalling()
 	}
+	if s.scalesWithLog() && s.Train.choosesBatchAndRate() {
+		d.Train.Batch = 0
+		d.Train.LR = 0
+	}
+	if s.Train.Patience == PatienceBySize {
+		d.Train.Patience = PatienceBySize
+	}
 	d.Model.Kind = ""
 	d.Tune = DefaultTune()
 	d.Gates = DefaultGates()

@@ -7,10 +7,11 @@ import (
 
 // Deep Knowledge Tracing: one recurrent network over all answers of a student.
 var _ = DefineModel(ModelKind{
-	Lazy:  true,
-	Check: checkDKT,
-	Size:  sizeOfDKT,
-	Work:  workOfDKT,
+	Lazy: true, SizedDefaults: true,
+	Defaults: func(s *Spec) { s.Open = OpenKeys{BatchAndRate: true, Patience: true} },
+	Check:    checkDKT,
+	Size:     sizeOfDKT,
+	Work:     workOfDKT,
 	Unserved: func(m ModelSpec) string {
 		if m.Engine == "graph" {
 			return "replicas can serve only models of engine kernels, not graph"

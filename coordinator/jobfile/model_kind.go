@@ -27,6 +27,8 @@ type ModelKind struct {
 	Rules   bool
 	Lazy    bool // the kind supports train.lazy
 	CPUOnly bool // the kind cannot be trained on a GPU
+	// SizedDefaults means that train.batch_scaling selects the defaults of TrainSpec.ForLogSize.
+	SizedDefaults bool
 	// GPUOnRequest means that train.gpu: auto chooses the CPU, because a GPU is not known to be faster.
 	GPUOnRequest bool
 	// Contributions is the maximum number of terms that one answer adds to one gradient entry; 0 means 1.

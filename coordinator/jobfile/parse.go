@@ -42,7 +42,7 @@ func ParseSpec(file string, text []byte, set ...string) (Spec, error) {
 	if len(d.faults) > 0 {
 		return Spec{}, &SpecError{Faults: d.sortedErrors()}
 	}
-	return spec, nil
+	return spec.withBatchScalingApplied(), nil
 }
 
 // decodeSpec applies the overrides to a job file and decodes it over the defaults. It does not check the values.
@@ -62,6 +62,7 @@ func (d *decoder) decodeSpec(root *yaml.Node) Spec {
 	setKindDefaults(root, &spec)
 	setModelDefaults(root, &spec)
 	d.decode(root, &spec)
+	spec.Open = findOpenKeys(root, spec)
 	fillColumns(root, &spec)
 	setEmptyIsWrong(root, &spec.Data.Columns.Correct)
 	if fieldAt(root, "data", "preset") != nil && fieldAt(root, "data", "lookup", "file") == nil {
@@ -77,7 +78,7 @@ func ParseStrict(file string, text []byte, into any) error {
 }
 
 // Text returns the specification as a job file, which ParseSpec parses to the same Spec. Default values are written
-// out, except possibly that of train.epochs (see Spec.DefaultEpochs). A job of kind features has no sections model and train.
+// out, except those that Spec.DefaultEpochs and Spec.Open describe. A job of kind features has no sections model and train.
 func (s Spec) Text() (string, error) {
 	var file any = s
 	if omitted := s.omittedKeys(); omitted != nil || len(s.Data.Columns.Correct.AlsoWrong) > 0 {

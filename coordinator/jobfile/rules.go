@@ -33,7 +33,7 @@ const (
 	FirstAnswersExcluded = "exclude"
 )
 
-// The values of train.batch_scaling.
+// The values of train.batch_scaling. The comments describe rekt; see withBatchScalingApplied for dkt.
 const (
 	BatchScalingLarge = "large" // like BatchScalingAuto, with batches four times as large and an optimizer tuned for them
 	BatchScalingAuto  = "auto"  // the default batch size and learning rate grow with the number of training answers
@@ -42,8 +42,6 @@ const (
 
 func allRules() []rule {
 	hasRules := func(s *Spec) bool { return s.Model.Describe().Rules }
-	// A job that sets train.batch does not need train.batch_scaling.
-	hasBatchRule := func(s *Spec) bool { return hasRules(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
 	return []rule{
 		{
 			path: "model.forgetting", earlier: ForgettingUnbounded, later: []string{ForgettingBounded},
@@ -64,9 +62,22 @@ func allRules() []rule {
 	}
 }
 
+// hasBatchRule reports whether train.batch_scaling applies to the job: the model kind supports it, and the job either sets it or
+// leaves it a value to choose.
+func hasBatchRule(s *Spec) bool {
+	kind := s.Model.Describe()
+	if kind.SizedDefaults {
+		return s.openKeys() != OpenKeys{} || s.Train.BatchScaling != ""
+	}
+	return kind.Rules && (s.Train.Batch == 0 || s.Train.BatchScaling != "")
+}
+
 // leavesRateAndBatchOpen reports whether a job neither sets nor searches the learning rate and the batch size. A rate
 // that was chosen for the batches of BatchScalingAuto would be too low for those of BatchScalingLarge.
 func leavesRateAndBatchOpen(s *Spec) bool {
+	if s.Model.Describe().SizedDefaults {
+		return s.openKeys().BatchAndRate
+	}
 	_, searchesRate := s.Tune.Space["train.lr"]
 	_, searchesBatch := s.Tune.Space["train.batch"]
 	return s.Train.LR == 0 && !searchesRate && !searchesBatch
@@ -85,7 +96,9 @@ func (s Spec) WithCurrentRules() Spec {
 
 // WithEarlierRules is like WithCurrentRules, but fills in the defaults of earlier releases. Use it to submit a stored
 // job file again and get the same weights.
-func (s Spec) WithEarlierRules() Spec { return s.withRules(func(r rule) string { return r.earlier }) }
+func (s Spec) WithEarlierRules() Spec {
+	return s.WithoutOpenKeys().withRules(func(r rule) string { return r.earlier })
+}
 
 func (s Spec) withRules(choose func(rule) string) Spec {
 	for _, r := range allRules() {
@@ -93,7 +106,7 @@ func (s Spec) withRules(choose func(rule) string) Spec {
 			*field = cmp.Or(*field, choose(r))
 		}
 	}
-	return s
+	return s.withBatchScalingApplied()
 }
 
 // NamedRules returns the paths of the rules (see WithCurrentRules) that s sets, such as model.forgetting.

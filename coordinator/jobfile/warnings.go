@@ -45,8 +45,9 @@ func (d *decoder) isGenerated(kind string) bool {
 	text, _ := Spec{Kind: kind}.Text() // encoding an empty Spec cannot fail
 	generated := newDecoder("", nil)
 	generated.decode(generated.parseDocument([]byte(text)), &Spec{})
+	optional := []string{"train.epochs", "train.batch", "train.lr", "train.patience"} // see Spec.omittedKeys
 	for path := range generated.lines {
-		if !d.has(path) && path != "train.epochs" { // Spec.Text may omit train.epochs; see Spec.DefaultEpochs
+		if !d.has(path) && !slices.Contains(optional, path) {
 			return false
 		}
 	}

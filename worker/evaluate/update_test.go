@@ -101,6 +101,40 @@ func TestFindChangedSettings_IgnoresTheNewDefaultOfTheTrainingLength(t *testing.
 	}
 }
 
+func TestFindChangedSettings_IgnoresDKTDefaultsOfAnotherLogSize(t *testing.T) {
+	t.Parallel()
+	settings := func(scaling string, batch int, rate float64, patience int) jobfile.TrainSpec {
+		return jobfile.TrainSpec{BatchScaling: scaling, Batch: batch, LR: rate, Patience: patience}
+	}
+	const large, auto = jobfile.BatchScalingLarge, jobfile.BatchScalingAuto
+	open := settings(large, 0, 0, jobfile.PatienceBySize)
+	for name, tc := range map[string]struct {
+		production, candidate jobfile.TrainSpec
+		want                  []string
+	}{
+		"a small log":            {production: settings(large, 64, 0.001, 10), candidate: open},
+		"a large log":            {production: settings(large, 256, 0.004, 3), candidate: open},
+		"an earlier release":     {production: settings("", 64, 0.001, 10), candidate: open},
+		"a rate that is removed": {production: settings(auto, 64, 0.02, 10), candidate: open, want: []string{"train.lr"}},
+		"a rate that is edited": {
+			production: settings(auto, 64, 0.02, 3), candidate: settings(auto, 64, 0.01, jobfile.PatienceBySize), want: []string{"train.lr"},
+		},
+		"a patience that is added": {
+			production: settings(large, 256, 0.004, 3), candidate: settings(large, 0, 0, 10), want: []string{"train.patience"},
+		},
+	} {
+		c := &comparison{data: &train.Corpus{Set: &lake.ShardSet{}}}
+		c.s.Train = tc.candidate
+		got, err := c.findChangedSettings(t.Context(), wire.ModelManifest{Train: tc.production})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: changed settings = %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
 func TestEvaluate_NamesTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))

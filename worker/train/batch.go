@@ -1,6 +1,7 @@
 package train
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -137,13 +138,18 @@ const batchFile = "batch"
 
 // chosenBatch is the content of batchFile.
 type chosenBatch struct {
-	Batch int     `json:"batch"`
-	LR    float64 `json:"lr"`
+	Batch    int     `json:"batch"`
+	LR       float64 `json:"lr"`
+	Patience int     `json:"patience,omitempty"` // only for jobfile.PatienceBySize
 }
 
-// putBatch stores the batch size and learning rate of the training run, and returns the hash of the file.
+// putBatch stores the settings that the training run has chosen, and returns the hash of the file.
 func (j *Job) putBatch(ctx context.Context) (string, error) {
-	text, err := json.Marshal(chosenBatch{Batch: j.config.Batch, LR: j.config.Rate.Base})
+	chosen := chosenBatch{Batch: j.config.Batch, LR: j.config.Rate.Base}
+	if j.hasPatience {
+		chosen.Patience = j.config.Patience
+	}
+	text, err := json.Marshal(chosen)
 	if err != nil {
 		return "", fmt.Errorf("encode batch size: %w", err)
 	}
@@ -154,7 +160,7 @@ func (j *Job) putBatch(ctx context.Context) (string, error) {
 	return hash, nil
 }
 
-// WithChosenBatch returns t with the batch size and learning rate that the training run used, read from the input
+// WithChosenBatch returns t with the batch size, learning rate and patience that the training run used, read from the input
 // "batch". It returns t unchanged if there is no such input.
 func WithChosenBatch(ctx context.Context, env task.Env, inputs map[string]string, t jobfile.TrainSpec) (jobfile.TrainSpec, error) {
 	hash := inputs[batchFile]
@@ -171,5 +177,6 @@ func WithChosenBatch(ctx context.Context, env task.Env, inputs map[string]string
 	}
 	t.Batch = chosen.Batch
 	t.LR = chosen.LR
+	t.Patience = cmp.Or(chosen.Patience, t.Patience)
 	return t, nil
 }

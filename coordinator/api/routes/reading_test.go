@@ -48,3 +48,32 @@ func TestScheduleAPI_KeepsTheReadingRulesUntilTheFileChanges(t *testing.T) {
 		t.Errorf("certified job: %v", err)
 	}
 }
+
+// Earlier clients have written out the defaults that a dkt job now leaves open.
+func TestScheduleAPI_KeepsTheReadingRulesOfAnUnchangedDKTFile(t *testing.T) {
+	const file = `{name: nightly, kind: pipeline, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}, model: {kind: dkt}}`
+	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	earlier, err := spec.WithoutOpenKeys().Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	current, err := spec.Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newBench(t)
+	b.ready()
+	stored := wire.Schedule{Name: "nightly", Kind: "pipeline", Spec: earlier, When: spec.Schedule.Filled()}
+	b.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: stored})
+
+	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: current}); err != nil {
+		t.Fatal(err)
+	}
+
+	if s, _ := b.state.Read().Schedule(nil, "nightly"); s.StrictReading {
+		t.Error("the schedule reads strictly, want the earlier reading rules")
+	}
+}

@@ -5,6 +5,7 @@
 package memory
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"cohort/coordinator/jobfile"
@@ -133,7 +134,8 @@ func modelBytes(n stagekind.Memory, d Data, trains bool) int64 {
 	}
 	rows := 2 * d.Skills
 	if trains {
-		rows = min(rows, int64(set.Train.Batch)*int64(max(set.Train.Accumulate, 1))*set.Window)
+		batch := cmp.Or(set.Train.Batch, jobfile.LargeLogBatch) // the maximum that dkt chooses
+		rows = min(rows, int64(batch)*int64(max(set.Train.Accumulate, 1))*set.Window)
 	}
 	size := set.Model.Size(d.Skills)
 	return n.Model*size.Parameters + n.Table*rows*size.Row + n.Unit*size.Units*set.Window

@@ -42,5 +42,8 @@ func SettingsOf(j *wire.Job, result wire.JobResult) Settings {
 			delete(stored, key)
 		}
 	}
+	if spec.Train.Patience == jobfile.PatienceBySize {
+		delete(stored, "train.patience")
+	}
 	return Settings{Stored: stored, Effective: effectiveSettings(spec, result), used: spec, submitted: submitted}
 }

@@ -1,0 +1,122 @@
+package jobfile_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
+)
+
+// sizedValues are the settings whose defaults depend on the size of the log.
+type sizedValues struct {
+	Batch    int
+	LR       float64
+	Patience int
+}
+
+func sizedValuesOf(s jobfile.Spec, answers int64) sizedValues {
+	t := s.Train.ForLogSize(answers)
+	return sizedValues{t.Batch, t.LR, t.Patience}
+}
+
+func parseDKTFile(t *testing.T, keys string, set ...string) jobfile.Spec {
+	t.Helper()
+	s, err := jobfile.ParseSpec("job.yaml", []byte("name: j\nkind: pipeline\ndata: {events: e.csv}\n"+keys), set...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// writeAndParse returns the job that the receiver of a job's text sees.
+func writeAndParse(t *testing.T, s jobfile.Spec, set ...string) jobfile.Spec {
+	t.Helper()
+	text, err := s.Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	parsed, err := jobfile.ParseSpec("job.yaml", []byte(text), set...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return parsed
+}
+
+func TestForLogSize_ReplacesOnlyOpenDefaults(t *testing.T) {
+	t.Parallel()
+	const search = "tune: {trials: 2, space: "
+	for _, c := range []struct {
+		keys  string
+		set   []string
+		large sizedValues
+	}{
+		{keys: "", large: sizedValues{256, 0.004, 3}},
+		{keys: "model: {kind: dkt}", large: sizedValues{256, 0.004, 3}},
+		{keys: "train: {workers: 8, epochs: 4}", large: sizedValues{256, 0.004, 3}},
+		{keys: "train: {batch: 64}", large: sizedValues{64, 0.001, 3}},
+		{keys: "train: {lr: 0.001}", large: sizedValues{64, 0.001, 3}},
+		{keys: "train: {lr: 0.02}", large: sizedValues{64, 0.02, 3}},
+		{keys: "train: {accumulate: 4}", large: sizedValues{64, 0.001, 3}},
+		{keys: "train: {patience: 10}", large: sizedValues{256, 0.004, 10}},
+		{keys: "train: {patience: 0}", large: sizedValues{256, 0.004, 0}},
+		{keys: "train: {batch: 64, patience: 10}", large: sizedValues{64, 0.001, 10}},
+		{keys: "train: {batch_scaling: auto}", large: sizedValues{64, 0.001, 3}},
+		{keys: "train: {batch_scaling: fixed}", large: sizedValues{64, 0.001, 10}},
+		{keys: "train: {batch_scaling: large, batch: 32}", large: sizedValues{32, 0.001, 3}},
+		{keys: "train: {schedule: falling, batch: 0, lr: 0}", large: sizedValues{0, 0, 3}},
+		{keys: search + "{train.lr: [0.001, 0.01]}}", large: sizedValues{64, 0.001, 3}},
+		{keys: search + "{train.batch: [32, 64]}}", large: sizedValues{64, 0.001, 3}},
+		{keys: search + "{train.accumulate: [1, 2]}}", large: sizedValues{64, 0.001, 3}},
+		{keys: search + "{model.dropout: [0.1, 0.3]}}", large: sizedValues{256, 0.004, 3}},
+		{set: []string{"data.window=4000"}, large: sizedValues{64, 0.001, 3}},
+	} {
+		written := parseDKTFile(t, c.keys, c.set...)
+		submitted := writeAndParse(t, written).WithCurrentRules()
+		stored := writeAndParse(t, submitted)
+		if d := cmp.Diff(submitted, stored); d != "" {
+			t.Errorf("%q: the stored file differs from the job (-job +stored):\n%s", c.keys, d)
+		}
+		if got := sizedValuesOf(stored, 1_000_000); got != c.large {
+			t.Errorf("%q %q: a large log gets %+v, want %+v", c.keys, c.set, got, c.large)
+		}
+		small := sizedValues{written.Train.Batch, written.Train.LR, written.Train.Patience}
+		if got := sizedValuesOf(stored, 999_999); got != small {
+			t.Errorf("%q %q: a small log gets %+v, want %+v", c.keys, c.set, got, small)
+		}
+	}
+}
+
+func TestForLogSize_KeepsTheValuesOfStoredJobs(t *testing.T) {
+	t.Parallel()
+	want := sizedValues{64, 0.001, 10}
+	recorded := parseDKTFile(t, "").WithCurrentRules()
+	recorded.Train.Batch = want.Batch
+	recorded.Train.LR = want.LR
+	recorded.Train.Patience = want.Patience
+	for name, s := range map[string]jobfile.Spec{
+		"a stored file without the keys":     parseDKTFile(t, ""),
+		"a submission with earlier rules":    writeAndParse(t, parseDKTFile(t, "").WithEarlierRules()).WithCurrentRules(),
+		"a job with the manifest's settings": writeAndParse(t, recorded).WithCurrentRules(),
+	} {
+		if got := sizedValuesOf(s, 5_000_000); got != want {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestForLogSize_KeepsTheSmallBatchIfAnOverrideSetsTheRate(t *testing.T) {
+	t.Parallel()
+	s := writeAndParse(t, parseDKTFile(t, "").WithCurrentRules(), "train.lr=0.002")
+	want := sizedValues{64, 0.002, 3}
+	if got := sizedValuesOf(s, 5_000_000); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestChangedModelSettings_OmitsOpenDefaults(t *testing.T) {
+	t.Parallel()
+	if got := parseDKTFile(t, "").WithCurrentRules().ChangedModelSettings(); len(got) > 0 {
+		t.Errorf("got the changed settings %q, want none", got)
+	}
+}

@@ -1,0 +1,57 @@
+package expand_test
+
+import (
+	"strings"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/expand"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+const defaultDKTFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: dkt}\n"
+
+func TestSubmit_SizesDKTOnlyInNewJobsAfterTheUpgrade(t *testing.T) {
+	for name, c := range map[string]struct {
+		run       expand.Run
+		wantBatch int
+	}{
+		"after the upgrade":  {run: expand.Run{Level: featurelevel.SizedDKT}, wantBatch: 256},
+		"during the upgrade": {run: expand.Run{Level: featurelevel.SizedDKT - 1}, wantBatch: 64},
+		"an extended study":  {run: expand.Run{Level: featurelevel.SizedDKT, Extends: "j-1"}, wantBatch: 64},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := expand.Submit(defaultDKTFile, c.run)
+			if err != nil {
+				t.Fatal(err)
+			}
+			again, err := expand.Submit(s.Text, expand.Run{Level: featurelevel.Newest})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for job, spec := range map[string]jobfile.Spec{"the job": s.Spec, "its stored file, submitted again,": again.Spec} {
+				if got := spec.Train.ForLogSize(jobfile.LargeLog).Batch; got != c.wantBatch {
+					t.Errorf("%s has the batch size %d on a large log, want %d", job, got, c.wantBatch)
+				}
+			}
+		})
+	}
+}
+
+func TestSubmit_RefusesBatchScalingForDKTDuringTheUpgrade(t *testing.T) {
+	_, err := expand.Submit(defaultDKTFile+"train: {batch_scaling: large}", expand.Run{Level: featurelevel.SizedDKT - 1})
+	if err == nil || !strings.Contains(err.Error(), "finished cluster upgrade") {
+		t.Errorf("got the error %v, want a request to finish the upgrade", err)
+	}
+}
+
+func TestParseStored_LeavesNoKeysOfAnEarlierDKTJobOpen(t *testing.T) {
+	spec, _, err := expand.ParseStored(&wire.Job{Spec: defaultDKTFile})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := spec.WithCurrentRules().Train.BatchScaling; got != "" {
+		t.Errorf("train.batch_scaling = %q, want none", got)
+	}
+}
