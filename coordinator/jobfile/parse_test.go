@@ -31,7 +31,7 @@ func parse(t *testing.T, text string, set ...string) jobfile.Spec {
 
 func TestParseSpec_AppliesDefaults(t *testing.T) {
 	t.Parallel()
-	want := jobfile.DefaultSpec()
+	want := jobfile.DefaultSpecOf(jobfile.DKT)
 	want.Name, want.Data.Events = "a", "e.csv"
 	if diff := cmp.Diff(want, parse(t, small)); diff != "" {
 		t.Error(diff)

@@ -80,7 +80,7 @@ func TestForLogSize_ReplacesOnlyOpenDefaults(t *testing.T) {
 		if got := sizedValuesOf(stored, 1_000_000); got != c.large {
 			t.Errorf("%q %q: a large log gets %+v, want %+v", c.keys, c.set, got, c.large)
 		}
-		small := sizedValues{written.Train.Batch, written.Train.LR, written.Train.Patience}
+		small := sizedValuesOf(written, 0)
 		if got := sizedValuesOf(stored, 999_999); got != small {
 			t.Errorf("%q %q: a small log gets %+v, want %+v", c.keys, c.set, got, small)
 		}
