@@ -31,6 +31,7 @@ type Limits struct {
 	Clusters   [4]int // number of clusters of 1, 2, 4 and 8 blocks that can run at once, with one multiprocessor per block
 	Shared     int    // bytes of shared memory that a block may use
 	Memory     int    // bytes of device memory that an engine may allocate
+	HasBF16    bool   // whether the tensor cores multiply bf16, as they do from compute capability 8.0
 }
 
 // clusters returns how many clusters of the given size can run at once.

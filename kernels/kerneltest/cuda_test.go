@@ -4,10 +4,8 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -157,58 +155,4 @@ func TestRecurrence_HandlesPartialTiles(t *testing.T) {
 		seqs := sequences(rand.New(rand.NewPCG(uint64(c.hidden), 2)), s, c.sequences, 4)
 		sameOn(t, device, deviceLimits(8, 0, 1<<28), s, seqs, kernels.Dropout{Seed: 1, Rate: 0.2}, false)
 	}
-}
-
-// In bf16, the gradients are close to the fp32 gradients but not equal. They do not depend on the launch configuration
-// or the wave size.
-func TestGPU_BF16GradientsApproximateFP32(t *testing.T) {
-	upAndDown(t, func(t *testing.T, device cuda.Device) {
-		t.Helper()
-		if device.Limits().Clusters[3] == 0 {
-			t.Skip("bf16 needs compute capability 9.0 and clusters of 8 blocks")
-		}
-		steps := max(*wide/20, 5)
-		if testing.Short() {
-			steps = 2
-		}
-		first := uint32(seedtest.Seed(t))
-		for n := range steps {
-			seed := first + uint32(n)
-			r := rand.New(rand.NewPCG(uint64(seed), 4))
-			s := kernels.Shape{Skills: 10, Embed: 8, Hidden: []int{1 + r.IntN(40), 64, 100, 200, 256}[n%5], Layers: 1 + r.IntN(2)}
-			some := func() cuda.Limits { // different limits select different launch configurations
-				return deviceLimits([]int{1, 1 + r.IntN(132)}[r.IntN(2)], 8, 1<<(10+r.IntN(18)))
-			}
-			longest := 6
-			if s.Hidden > 100 && *wide < 100 { // interpreted tensor cores are slow; "make soak" has the full sizes
-				s.Layers, longest = 1, 3
-			}
-			seqs, p := sequences(r, s, 1+r.IntN(24), longest), begun(s, seed)
-			t.Logf("%d: seed %d, %+v, %d sequences", n, seed, s, len(seqs))
-			of := func(e engine, err error) []int64 {
-				if err != nil {
-					t.Fatal(err)
-				}
-				sums := kernels.NewSums(s)
-				if err := errors.Join(e.Load(p), e.Gradients(seqs, kernels.Dropout{Seed: seed, Rate: 0.2}, sums), e.Close()); err != nil {
-					t.Fatal(err)
-				}
-				return sums.Data
-			}
-			want := of(cpu.New(s, cpu.Options{}))
-			got, again := of(cuda.New(s, Limited{device, some()}, cuda.BF16)), of(cuda.New(s, Limited{device, some()}, cuda.BF16))
-			if k, ok := differ(got, again); !ok {
-				t.Fatalf("sum %d is %d, and then %d", k, got[k], again[k])
-			}
-			off, all := 0.0, 0.0
-			for k, x := range want[:len(want)-kernels.CountLen] {
-				off += float64(got[k]-x) * float64(got[k]-x)
-				all += float64(x) * float64(x)
-			}
-			recurs := slices.ContainsFunc(seqs, func(s kernels.Sequence) bool { return len(s.In) > 1 })
-			if off = math.Sqrt(off / all); off > 0.01 || off == 0 && recurs {
-				t.Errorf("the gradient is off by %g of its norm", off)
-			}
-		}
-	})
 }

@@ -55,6 +55,7 @@ func (c Interpreted) start(t testing.TB) *interpreter {
 	if err != nil {
 		t.Fatal(err)
 	}
+	d.limits.HasBF16 = c.Profile != "T4"
 	t.Cleanup(func() { _ = d.Close() }) // a crash would already have failed a call
 	return d
 }
