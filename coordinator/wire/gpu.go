@@ -3,38 +3,51 @@ package wire
 import (
 	"encoding/json"
 	"slices"
+
+	"cohort/coordinator/stagekind"
+	"cohort/dataplane/featurelevel"
 )
 
 // Minimum compute capabilities of NVIDIA GPUs.
 const (
-	MinCapability     = 7.0 // for any kernel
-	MinCapabilityBF16 = 9.0 // for train.precision bf16, whose kernels need thread block clusters
+	MinCapability         = 7.0 // for any kernel
+	MinCapabilityBF16     = 8.0 // for train.precision bf16
+	MinCapabilityClusters = 9.0 // for thread block clusters, which bf16 needs below featurelevel.AmpereBF16
 )
 
-// MinCapability returns the minimum compute capability of a GPU that can run the stage's tasks.
-func (s *Stage) MinCapability() float64 {
-	if s.OrCPU {
-		return MinCapability // a stage that may fall back to the CPU never uses bf16 on the GPU
+// UsesBF16OnGPU reports whether the stage's tasks require a GPU, and train on it in bf16.
+func (s *Stage) UsesBF16OnGPU() bool {
+	if s.GPU == 0 || s.OrCPU {
+		return false
 	}
 	var set struct {
 		Train struct {
 			Precision string `json:"precision"`
 		} `json:"train"`
 	}
-	if json.Unmarshal(s.Settings, &set) == nil && set.Train.Precision == "bf16" {
-		return MinCapabilityBF16
-	}
-	return MinCapability
+	return json.Unmarshal(s.Settings, &set) == nil && set.Train.Precision == "bf16"
 }
 
-// GPURuns reports whether the node's k-th GPU can run the stage's tasks. It returns true if the GPU's compute
+// GPURuns reports whether the node's k-th GPU can run the stage's tasks at a feature level. It returns true if the GPU's compute
 // capability is unknown.
-func (n *Node) GPURuns(k int, s *Stage) bool {
+func (n *Node) GPURuns(k int, s *Stage, level int) bool {
 	if k >= len(n.GPUs) {
 		return true
 	}
-	c := n.GPUs[k].Capability
-	return c == 0 || c >= MinCapabilityBF16 || c >= s.MinCapability()
+	switch c := n.GPUs[k].Capability; {
+	case c == 0 || c >= MinCapabilityClusters:
+		return true
+	case !s.UsesBF16OnGPU():
+		return c >= MinCapability
+	default:
+		return c >= MinCapabilityBF16 && level >= featurelevel.AmpereBF16 && n.hasAmpereBF16()
+	}
+}
+
+// hasAmpereBF16 reports whether the worker's release has bf16 kernels for GPUs without clusters. The version of the stage itself
+// does not tell, because a stage keeps its version through an upgrade.
+func (n *Node) hasAmpereBF16() bool {
+	return n.Runs(&Stage{Kind: stagekind.Train, Code: stagekind.VersionAt(stagekind.Train, featurelevel.AmpereBF16)})
 }
 
 // GPUShare returns the percentage of the node's k-th GPU that a task of the stage is granted.

@@ -30,16 +30,17 @@ func (v *View) WithOccupant(w *Watch, s *wire.Stage) *wire.Stage {
 // the kind of resource for which the stage waits.
 func (v *View) findOccupant(s *wire.Stage) (occupant *wire.Task) {
 	memoryMB := v.MemoryFor(s)
+	kind := v.GPUKindFor(nil, s)
 	for _, n := range v.eligibleWorkers(nil, s) {
-		if !n.Usable() || tasksThatFit(n, n.Resources, s, memoryMB) == 0 {
+		if !n.Usable() || v.tasksThatFit(n, kind.Restrict(n).Resources, s, memoryMB) == 0 {
 			continue
 		}
 		tasks := v.TasksOf(nil, n.ID)
 		free := FreeResources(n, tasks)
-		if !NeedsIsolation(s) && tasksThatFit(n, free, s, memoryMB) >= minimumTasks(s) {
+		if !NeedsIsolation(s) && v.tasksThatFit(n, free, s, memoryMB) >= minimumTasks(s) {
 			continue
 		}
-		lacksGPU := requiresGPU(s) && tasksOnGPUs(n, free, s) == 0
+		lacksGPU := requiresGPU(s) && v.tasksOnGPUs(n, free, s) == 0
 		for _, task := range tasks {
 			isInTheWay := task.Granted.Cores > 0 // a replica holds no core
 			if lacksGPU {

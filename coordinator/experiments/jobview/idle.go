@@ -97,7 +97,7 @@ func countIdleGPUs(v *state.View, s *wire.Stage) (count int) {
 			continue
 		}
 		for k, free := range state.FreeResources(n, v.TasksOf(nil, n.ID)).GPUs {
-			if free == 100 && n.GPURuns(k, s) {
+			if free == 100 && n.GPURuns(k, s, v.Level()) {
 				count++
 			}
 		}
@@ -143,8 +143,9 @@ func idleWorkers(v *state.View, pool string) (idle []*wire.Node) {
 
 // countWithRoom returns how many of the workers have room for a task of the stage.
 func countWithRoom(v *state.View, workers []*wire.Node, s *wire.Stage) (count int) {
+	kind := v.GPUKindFor(nil, s)
 	for _, n := range workers {
-		if v.RoomBesideServices(n, s) > 0 {
+		if v.RoomBesideServices(kind.Restrict(n), s) > 0 {
 			count++
 		}
 	}
