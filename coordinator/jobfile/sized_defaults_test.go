@@ -120,3 +120,11 @@ func TestChangedModelSettings_OmitsOpenDefaults(t *testing.T) {
 		t.Errorf("got the changed settings %q, want none", got)
 	}
 }
+
+// A cluster below featurelevel.SizedDKT would refuse the key.
+func TestWithEarlierRules_AddsNoBatchScalingToDKT(t *testing.T) {
+	t.Parallel()
+	if got := parseDKTFile(t, "").WithEarlierRules().Train.BatchScaling; got != "" {
+		t.Errorf("train.batch_scaling = %q, want none", got)
+	}
+}
