@@ -13,8 +13,15 @@ import (
 
 // WriteArchive writes a zip archive of the files that fill adds. The same files always produce the same bytes.
 func WriteArchive(to io.Writer, fill func(*zip.Writer) error) error {
+	compressor, err := flate.NewWriter(nil, flate.BestSpeed)
+	if err != nil {
+		return err
+	}
 	w := zip.NewWriter(to)
-	w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) { return flate.NewWriter(out, flate.BestSpeed) })
+	w.RegisterCompressor(zip.Deflate, func(out io.Writer) (io.WriteCloser, error) {
+		compressor.Reset(out) // a new compressor for each file would allocate a megabyte
+		return compressor, nil
+	})
 	return errors.Join(fill(w), w.Close())
 }
 
