@@ -3,6 +3,8 @@ package table
 import (
 	"bytes"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/decode"
@@ -20,6 +22,7 @@ type plainBatch struct {
 	cells   [schema.NumFields][]string // empty for unmapped fields
 	general []byte                     // 1 for each row that is not plain
 	correct []bool
+	isHigh  []bool // see scoreRange.isHigh
 	elapsed []int64
 	order   []int64
 
@@ -77,13 +80,17 @@ func (r *Reader) loadPlain(b *decode.Batch) {
 func (r *Reader) parsePlainGrades(n int) {
 	p := &r.plain
 	p.correct = resizeBuffer(p.correct, n)
+	p.isHigh = resizeBuffer(p.isHigh, n)
+	clear(p.isHigh)
 	isDefault := r.c.Correct.Right == "" && r.c.Correct.Threshold <= 1 && len(r.c.Correct.Drop) == 0
 	for k, text := range p.cells[schema.FieldCorrect] {
 		if isDefault && len(text) == 1 && text[0]|1 == '1' { // the text is 0 or 1
 			p.correct[k] = text[0] == '1'
 			continue
 		}
+		r.scores.isHigh = false
 		right, dropReason, fault := r.parseGrade(text, "")
+		p.isHigh[k] = r.scores.isHigh
 		p.correct[k] = right
 		if dropReason != "" || fault != nil || slices.Contains(r.c.Correct.Drop, text) {
 			p.general[k] = 1
@@ -93,7 +100,7 @@ func (r *Reader) parsePlainGrades(n int) {
 
 // checkCells marks a row for the general path if its value of field f may be changed or rejected by checkValues or
 // splitSkills. A plain value is printable, trimmed and not a missing-value marker. In a field for IDs or skills, it
-// must also satisfy literal.IsName. Only the student and the skill must not be empty.
+// must also satisfy literal.IsName. A time may have any characters inside. Only the student and the skill must not be empty.
 func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 	required := f == schema.FieldStudent || f == schema.FieldSkill
 	isName := isID(f) || f == schema.FieldSkill
@@ -103,7 +110,7 @@ func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 	for k, text := range p.cells[f] {
 		plain := text != "" || !required
 		if text != "" && !b.Digits {
-			plain = (b.Printable || literal.IsPrintable(text)) &&
+			plain = (b.Printable || (f == schema.FieldTime && isTrimmedUTF8(text)) || literal.IsPrintable(text)) &&
 				text[0] != ' ' && text[len(text)-1] != ' ' && // already trimmed
 				(!isName || literal.IsName(text)) &&
 				((text[0] <= '9' && text[0] >= '0') || !value.Missing(text)) // no marker begins with a digit
@@ -112,6 +119,10 @@ func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 			p.general[k] = 1
 		}
 	}
+}
+
+func isTrimmedUTF8(text string) bool {
+	return len(strings.TrimSpace(text)) == len(text) && utf8.ValidString(text)
 }
 
 // parseNumbers parses the values of a field into a buffer, and marks the rows for which parse fails.
@@ -135,7 +146,7 @@ func (r *Reader) takePlain(from int) (int, error) {
 	if n < 0 {
 		n = len(p.general) - from
 	}
-	if n == 0 || r.survey.file.remaining > 0 { // surveyRow must see the first rows of a file
+	if n == 0 || r.survey.generalRows() > 0 {
 		return 0, nil
 	}
 
@@ -167,7 +178,7 @@ func (r *Reader) takePlain(from int) (int, error) {
 
 	r.Stats.Rows += int64(n)
 	r.Stats.Kept += int64(n)
-	r.survey.countAnswers(e.Number, r.mask.Len())
+	r.surveyPlain(from, n)
 	return n, r.EmitColumns(e)
 }
 

@@ -13,6 +13,7 @@ import (
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/tabletest"
 )
 
@@ -95,6 +96,7 @@ func TestReader_ColumnFastPathMatchesRowPathForEachSetting(t *testing.T) {
 		"drop":      func(c *settings.Columns) { c.Correct.Drop = []string{"0"} },
 		"words":     func(c *settings.Columns) { c.Correct.Right, c.Correct.Wrong = "0", "1" },
 		"threshold": func(c *settings.Columns) { c.Correct.Threshold = 2 },
+		"points":    func(c *settings.Columns) { c.Correct.Threshold = 0.5 },
 		"seconds":   func(c *settings.Columns) { c.ElapsedUnit = "s" },
 		"joined":    func(c *settings.Columns) { c.Item = "problem_id + skill_id" },
 	} {
@@ -106,10 +108,53 @@ func TestReader_ColumnFastPathMatchesRowPathForEachSetting(t *testing.T) {
 	}
 }
 
+func TestReader_EmitsMoodleDatesAsColumns(t *testing.T) {
+	t.Parallel()
+	if s, fast := scanPlain(t, "a,p,k,1,1,5 March 2024  9:05 AM,,,\n", nil, true); fast != 1 {
+		t.Errorf("got %d events in columns and error %s, want 1", fast, s.Err)
+	}
+}
+
+func TestReader_SurveysSmallFilesOnFastPath(t *testing.T) {
+	t.Parallel()
+	const files, rows = 4, 600
+	var all []decode.File
+	for file := range files {
+		text := "id,user,item,skill,right,at\n"
+		for k := range rows { // each file numbers its students and questions from 1, but has its own skills
+			text += fmt.Sprintf("%d,%d,%d,skill%d,%d,%d\n", file*rows+k, k+1, k%5+1, file, k%4, k)
+		}
+		all = append(all, tabletest.TextFile(fmt.Sprint(file, ".csv"), text))
+	}
+	c := tabletest.Columns()
+	c.Correct.Threshold = 0.5
+	fast := 0
+	r := tabletest.Collect(new([]dataplane.Event))
+	r.Mapper = table.NewMapper(c, mask.New(nil), table.Bounds{})
+	r.Reject = nil
+	r.EmitColumns = func(c *lake.EventColumns) error {
+		fast += len(c.Time)
+		return nil
+	}
+	if _, err := table.ScanFiles(t.Context(), all, r); err != nil {
+		t.Fatal(err)
+	}
+	if want := files*rows - 1024; fast != want {
+		t.Errorf("got %d events in columns, want %d", fast, want)
+	}
+	found := r.Findings()
+	got := map[string]int{"counting files": found.CountingFiles, "sharing files": found.SharingFiles, "high scores": int(found.HighScores)}
+	want := map[string]int{"counting files": files, "sharing files": files, "high scores": files * rows / 2}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("findings (-want +got):\n%s", d)
+	}
+}
+
 func FuzzReader_ColumnsAgreeWithRows(f *testing.F) {
 	for k, text := range []string{
 		"", "0", "12", "12.0", "-1", "1e15", "1e+05", "1.2E+15", "0.5", "NA", "null", "N/A", " 1", "1 ", "a  b", "a\tb", "a\x1fb", "guest", "erased",
-		"a\xffb", "e\u0301", "AJw=", `c('a', 'b')`, "[a, b]", "#REF!", "hint", "user_id", "13/01/2024", "1,5", "a long name\x7f\u00a0with a space",
+		"a\xffb", "e\u0301", "AJw=", `c('a', 'b')`, "[a, b]", "#REF!", "hint", "user_id", "13/01/2024", "1,5",
+		"5 March 2024  9:05 AM", "5. März 2024", "5 March 2024\u00a0", "\u00a0NA", "a long name\x7f\u00a0with a space",
 	} {
 		for column := range plainRows[0] {
 			f.Add(text, uint8(column), (k+column)%2 == 0)

@@ -47,6 +47,7 @@ func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *sc
 	m.Encoding = r.Encoding
 	m.Sequences = r.Sequences
 	m.CompactDates = r.CompactDates
+	m.BorrowedOrder = r.BorrowedOrder
 	m.OptionalDetails = r.OptionalDetails
 	m.KeepsRecords = r.KeepsRecords
 	return &Reader{

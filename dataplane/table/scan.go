@@ -24,6 +24,7 @@ func ScanFile(ctx context.Context, f decode.File, to *Reader) error {
 func Check(ctx context.Context, f decode.File, m *Mapper, rows int64) error {
 	f.Encoding = m.Encoding
 	f.RawPoints = m.countsPoints()
+	m.beginInput(ctx, []decode.File{f})
 	to := &Reader{
 		Mapper: m,
 		Emit:   func(dataplane.Event) error { return nil },
@@ -67,7 +68,7 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 
 	r.expectDigits(b.Digits)
 	defer r.expectDigits(false)
-	plain := b.N > r.survey.file.remaining && r.canUseFastPath()
+	plain := b.N > r.survey.generalRows() && r.canUseFastPath()
 	if plain {
 		r.loadPlain(b)
 	}
@@ -114,11 +115,15 @@ func ScanFiles(ctx context.Context, files []decode.File, to *Reader) (last strin
 	for k := range files {
 		files[k].RawPoints = to.countsPoints()
 	}
+	to.beginInput(ctx, files)
 	skipped, err := decode.Batches(ctx, files, to.FileNames(), to.Sequences, func(b *decode.Batch) error {
 		last = b.File
 		return to.takeBatch(b)
 	})
 	to.Stats.Skipped = addSkipped(to.Stats.Skipped, skipped)
+	if err == nil {
+		err = to.checkBorrowedOrder()
+	}
 	if err == nil && len(files) > 0 {
 		to.surveyDates(ctx, files[0])
 		to.surveyMaximum(ctx, files[0])

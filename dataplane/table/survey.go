@@ -77,10 +77,39 @@ func (r *Reader) surveyRow(v *schema.Values) {
 	s.numbers.add(v, r.skills)
 	s.durations.add(&r.event, v[schema.FieldTime])
 	if s.file.remaining > 0 {
-		s.file.remaining--
-		s.file.addStudent(v[schema.FieldStudent])
-		s.file.addQuestion(v[r.questionField()], r.skills, r.isWide())
+		s.file.add(v[schema.FieldStudent], v[r.questionField()], r.skills, r.isWide())
 	}
+}
+
+// generalRows returns how many further rows of the file surveyRow must see. For later rows, surveyPlain suffices.
+func (s *survey) generalRows() int { return min(s.file.remaining, surveyRows-s.durations.rows) }
+
+// surveyPlain is surveyRow for n rows of r.plain, starting at the index from.
+func (r *Reader) surveyPlain(from, n int) {
+	s := &r.survey
+	s.countAnswers(r.plain.events.Number, r.mask.Len())
+	for _, isHigh := range r.plain.isHigh[from:][:n] {
+		if isHigh {
+			r.scores.high++
+		}
+	}
+	cells := &r.plain.cells
+	questions := cells[r.questionField()]
+	wide := r.isWide()
+	for k := from; k < from+n && s.file.remaining > 0; k++ {
+		question := ""
+		if len(questions) > 0 {
+			question = questions[k]
+		}
+		s.file.add(cells[schema.FieldStudent][k], question, cells[schema.FieldSkill][k:k+1], wide)
+	}
+}
+
+// add examines one of the first rows of a file.
+func (f *fileSurvey) add(student, question string, skills []string, wide bool) {
+	f.remaining--
+	f.addStudent(student)
+	f.addQuestion(question, skills, wide)
 }
 
 // countAnswers counts one answer for each of the given student numbers. students is the number of students so far.

@@ -145,21 +145,36 @@ func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 }
 
 // dateOrderOf infers the order of day and month from a field's whole column, or returns a fault that explains why it cannot.
+// If all dates of the column are ambiguous, the other files of the input decide.
 func (m *Mapper) dateOrderOf(f schema.Field) (timeparse.DateOrder, *schema.Fault) {
 	const advice = "set data.columns.time_format to dmy or mdy"
 	facts := m.factsOf(f)
-	text := "in all dates of the column either number may be the month: " + advice
-	switch {
-	case facts == nil:
-		text = "either number of the date may be the month: " + advice
-	case facts.isYearFirst():
-		return timeparse.YearFirst, nil
-	case facts.notDayFirst && facts.notMonthFirst:
-		text = "some dates have the day first and some the month: make them one form, such as 2006-01-02"
-	case facts.notDayFirst:
-		return timeparse.MonthFirst, nil
-	case facts.notMonthFirst:
-		return timeparse.DayFirst, nil
+	order := timeparse.UnknownOrder
+	isMixed := false
+	if facts != nil {
+		order, isMixed = facts.order()
 	}
-	return timeparse.UnknownOrder, m.formatFault(f, text)
+	if order == timeparse.UnknownOrder && f == schema.FieldUpdated {
+		order = m.ownTimeOrder()
+	}
+	if order == timeparse.UnknownOrder && facts != nil && !isMixed {
+		order = m.borrowOrder()
+	}
+	switch {
+	case order != timeparse.UnknownOrder:
+		return order, nil
+	case facts == nil:
+		return order, m.formatFault(f, "either number of the date may be the month: "+advice)
+	case isMixed:
+		return order, m.formatFault(f, "some dates have the day first and some the month: make them one form, such as 2006-01-02")
+	}
+	return order, m.formatFault(f, "in all dates of the column either number may be the month: "+advice)
+}
+
+// ownTimeOrder returns the order that the time column of the current file shows, or UnknownOrder.
+func (m *Mapper) ownTimeOrder() (order timeparse.DateOrder) {
+	if facts := m.factsOf(schema.FieldTime); facts != nil {
+		order, _ = facts.order()
+	}
+	return order
 }

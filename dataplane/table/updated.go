@@ -60,14 +60,11 @@ func (m *Mapper) parseDecimalUpdated(s string) (int64, bool) {
 }
 
 // parseAmbiguousUpdated converts a date such as 12/1/2026 to microseconds. If no date of its column shows the order of day and
-// month, the time column decides.
+// month, the time column decides, and then the other files.
 func (m *Mapper) parseAmbiguousUpdated(s string) (int64, *schema.Fault) {
 	if _, fault := m.readTime(s, timeparse.DateOrderOf(m.c.TimeFormat)); fault == timeparse.Ambiguous {
 		order, unknown := m.dateOrderOf(schema.FieldUpdated)
 		if unknown != nil {
-			order, _ = m.dateOrderOf(schema.FieldTime)
-		}
-		if order == timeparse.UnknownOrder {
 			return 0, unknown
 		}
 		if at, fault := m.readTime(s, order); fault == timeparse.NoFault {

@@ -64,7 +64,7 @@ func (f foldCheck) refuseMissing(ctx context.Context, in input) error {
 	if len(f.missing) == 0 {
 		return nil
 	}
-	place, err := in.locate(ctx, func(e dataplane.Event) bool { return f.missing[e.Student] })
+	place, err := in.locate(ctx, "", func(e dataplane.Event) bool { return f.missing[e.Student] })
 	if err != nil {
 		return err
 	}
@@ -78,8 +78,14 @@ func (f foldCheck) refuseMissing(ctx context.Context, in input) error {
 var errFound = errors.New("the row was found")
 
 // locate rereads the upload, and returns the location of the first event that satisfies the predicate, or "" if there is none.
-func (in input) locate(ctx context.Context, is func(dataplane.Event) bool) (place string, err error) {
-	err = in.scanUpload(ctx, &table.Reader{Placed: func(e *dataplane.Event, at func() string) error {
+// It is faster if student is the masked ID of the event's student, instead of "".
+func (in input) locate(ctx context.Context, student string, is func(dataplane.Event) bool) (place string, err error) {
+	mapper, err := in.newMapper(ctx, in.s.Columns, table.Bounds{})
+	if err != nil {
+		return "", err
+	}
+	mapper.OnlyStudent = student
+	err = in.readUpload(ctx, &table.Reader{Mapper: mapper, Placed: func(e *dataplane.Event, at func() string) error {
 		if !is(*e) {
 			return nil
 		}

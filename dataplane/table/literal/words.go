@@ -83,7 +83,10 @@ func HasOnlyDigits(text []byte) bool {
 }
 
 // IsPrintable reports whether text contains only printable ASCII characters, and no two consecutive spaces.
-func IsPrintable(text string) bool {
+func IsPrintable(text string) bool { return IsPrintableASCII(text) && !strings.Contains(text, "  ") }
+
+// IsPrintableASCII is like IsPrintable, but allows consecutive spaces.
+func IsPrintableASCII(text string) bool {
 	const (
 		ones     = 0x0101010101010101 // multiplying by it repeats a byte eight times
 		spaces   = ones * ' '
@@ -103,7 +106,7 @@ func IsPrintable(text string) bool {
 			return false
 		}
 	}
-	return !strings.Contains(text, "  ")
+	return true
 }
 
 // IsName reports whether a printable text (see IsPrintable) is a whole number, or a name such as p12, "Adding

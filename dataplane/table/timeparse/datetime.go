@@ -2,6 +2,7 @@
 package timeparse
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,16 +22,13 @@ const (
 
 // DateOrderOf returns the order that data.columns.time_format names.
 func DateOrderOf(format string) DateOrder {
-	switch format {
-	case "dmy":
-		return DayFirst
-	case "mdy":
-		return MonthFirst
-	case "ymd":
-		return YearFirst
-	}
-	return UnknownOrder
+	return max(DateOrder(slices.Index(orderFormats(), format)), UnknownOrder)
 }
+
+// Format returns the value of data.columns.time_format that names the order, or "" for UnknownOrder.
+func (o DateOrder) Format() string { return orderFormats()[o] }
+
+func orderFormats() []string { return []string{DayFirst: "dmy", MonthFirst: "mdy", YearFirst: "ymd"} }
 
 // Fault says why a text could not be parsed as a date and time.
 type Fault int
@@ -210,40 +208,64 @@ func hasLetter(s string) bool {
 // parseNamedMonth parses dates such as "31 Dec 2024", "Dec 31, 2024" and "Tue, 31-Dec-2024". The year may follow the
 // time. It leaves the time in rest.
 func (p *dateTimeParser) parseNamedMonth() {
-	words := strings.Fields(strings.ReplaceAll(p.rest, ",", " "))
-	if parts := strings.Split(words[0], "-"); len(parts) == 3 {
-		words = append(parts, words[1:]...)
+	words := make([]string, 0, 8) // a constant capacity keeps the usual dates off the heap
+	for word := range strings.FieldsSeq(strings.ReplaceAll(p.rest, ",", " ")) {
+		words = append(words, word)
+	}
+	if strings.Count(words[0], "-") == 2 {
+		words = append(strings.Split(words[0], "-"), words[1:]...)
 	}
 	clock := ""
-	var after strings.Builder
+	after := make([]byte, 0, 32)
 	for _, word := range words {
-		number, err := strconv.Atoi(word)
-		isNumber := err == nil
 		switch {
-		case strings.Contains(word, ":") && clock == "":
-			clock = " " + word
-		case p.month == 0 && monthOf(word) > 0:
-			p.month = monthOf(word)
-		case p.day == 0 && isNumber && len(word) <= 2:
-			p.day = number
-		case p.year == 0 && isNumber && len(word) == 4 && number > 0:
-			p.year = number
-		case p.year == 0 && isNumber && len(word) == 2 && p.month > 0: // 04-Mar-24
-			p.year = 2000 + number
-		case !isWeekday(word):
-			after.WriteString(" " + word) // AM, PM or a zone
+		case clock == "" && strings.Contains(word, ":"):
+			clock = word
+		case p.takeDatePart(word):
+		case !isWeekday(word): // AM, PM or a zone
+			after = append(after, ' ')
+			after = append(after, word...)
 		}
 	}
-	p.rest = clock + after.String()
+	if clock == "" {
+		p.rest = string(after)
+	} else {
+		p.rest = " " + clock + string(after)
+	}
 	if p.year == 0 || p.month == 0 || p.day == 0 {
 		p.fault = NotDateTime
 	}
 }
 
+// takeDatePart sets the month, day or year from a word, if that part is still unknown. It reports whether it used the word.
+func (p *dateTimeParser) takeDatePart(word string) bool {
+	if word == "" || word[0] > '9' { // the word is not a number, and the error of Atoi would be slow
+		if p.month != 0 {
+			return false
+		}
+		p.month = monthOf(word)
+		return p.month > 0
+	}
+	number, err := strconv.Atoi(word)
+	switch {
+	case err != nil:
+		return false
+	case p.day == 0 && len(word) <= 2:
+		p.day = number
+	case p.year == 0 && len(word) == 4 && number > 0:
+		p.year = number
+	case p.year == 0 && len(word) == 2 && p.month > 0: // 04-Mar-24
+		p.year = 2000 + number
+	default:
+		return false
+	}
+	return true
+}
+
 // monthOf returns the number of an English month name or its three-letter abbreviation, or 0 for any other word.
 func monthOf(word string) int {
 	for m := time.January; m <= time.December; m++ {
-		if strings.EqualFold(word, m.String()) || strings.EqualFold(word, m.String()[:3]) {
+		if isNameOrAbbreviation(word, m.String()) {
 			return int(m)
 		}
 	}
@@ -252,17 +274,23 @@ func monthOf(word string) int {
 
 func isWeekday(word string) bool {
 	for d := time.Sunday; d <= time.Saturday; d++ {
-		if strings.EqualFold(word, d.String()) || strings.EqualFold(word, d.String()[:3]) {
+		if isNameOrAbbreviation(word, d.String()) {
 			return true
 		}
 	}
 	return false
 }
 
+// isNameOrAbbreviation reports whether a word is a name or its first three letters, in any letter case.
+func isNameOrAbbreviation(word, name string) bool {
+	const letters = 3
+	return len(word) >= letters && (strings.EqualFold(word, name) || strings.EqualFold(word, name[:letters]))
+}
+
 // parseClock parses the text after the date: hours and minutes, followed by optional seconds with a fraction, AM or PM,
 // and a zone.
 func (p *dateTimeParser) parseClock() {
-	trimmed := strings.TrimLeft(p.rest, "T, \u00a0\u202f")
+	trimmed := strings.TrimLeftFunc(p.rest, precedesClock)
 	if trimmed == p.rest { // nothing separates the date from the time
 		p.fault = NotDateTime
 		return
@@ -279,6 +307,11 @@ func (p *dateTimeParser) parseClock() {
 		p.parseFraction()
 	}
 	p.parseAfterSeconds()
+}
+
+// precedesClock reports whether a character may separate a date from its time of day.
+func precedesClock(r rune) bool {
+	return r == ' ' || r == 'T' || r == ',' || r == '\u00a0' || r == '\u202f'
 }
 
 // parseAfterSeconds parses an optional AM or PM, checks the range of the time of day, and parses an optional zone.
@@ -317,7 +350,7 @@ func (p *dateTimeParser) parseMeridiem() {
 			return -1
 		}
 		return r
-	}, p.rest)
+	}, strings.TrimPrefix(p.rest, " ")) // Map allocates only if it changes the text
 	marker := text[:min(len(text), len("am"))]
 	isPM := strings.EqualFold(marker, "pm")
 	if !isPM && !strings.EqualFold(marker, "am") {
