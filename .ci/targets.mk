@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-erasures bench-export bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-gpu-counts bench-instructions
+.PHONY: bench-erasures bench-import bench-export bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-gpu-counts bench-instructions
 
 ## Generated files
 
@@ -80,6 +80,9 @@ bench-duckdb: $(BUILD) # time a whole job and compare its import with the newest
 	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(DUCKDB)
 	bin/cohort bench job --duckdb-python $(VENV)/bin/python --count $(COUNT) $(if $(EVENTS),--events $(EVENTS)) $(FLAGS)
+
+bench-import: build # compare the CPU time of "cohort data import" for several forms of dates, and for 2,000 small files
+	$(GO) test -v -run '^$$' -bench Import -benchtime $(COUNT)x -timeout 60m ./bench
 
 bench-export: build # compare the time and memory of "cohort data export" with the import, for 1 and 10 million answers
 	$(GO) test -v -run '^$$' -bench Export -benchtime $(COUNT)x -timeout 60m ./bench
