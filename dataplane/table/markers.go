@@ -66,3 +66,13 @@ func (m *Mapper) markerOf(v *schema.Values) (marker dataplane.Event, ok bool) {
 	e.Student = m.mask.Mask(student)
 	return decision.NewMarker(&e, decision.Excluded), e.Student != ""
 }
+
+// MarkIdentified returns a table.Reader.Mark that adds the markers of rows with an ID. Other rows have no revisions.
+func MarkIdentified(add func(dataplane.Event) error) func(dataplane.Event) error {
+	return func(marker dataplane.Event) error {
+		if marker.ID == "" {
+			return nil
+		}
+		return add(marker)
+	}
+}

@@ -75,6 +75,9 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 	case fault != nil && fault.IsPlaceholder && r.Reject == nil:
 		r.Stats.countDropped(fault.Column+" is a placeholder for an unknown date", at)
 		return nil
+	case fault != nil && r.Tolerate != nil && (v[schema.FieldStudent] == "" || v[schema.FieldCorrect] == ""):
+		r.Stats.countDropped("the student or the answer is empty", at)
+		return nil
 	case fault != nil:
 		return r.reject(lake.Reject{At: at(), Day: day}, fault, v)
 	case dropReason != "":

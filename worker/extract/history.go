@@ -89,7 +89,7 @@ func (r *reading) readExport(ctx context.Context, to *lake.Events) error {
 		return to.Add(e)
 	}
 	if to.Revises {
-		file.Mark = markIdentified(to.Add)
+		file.Mark = table.MarkIdentified(to.Add)
 	}
 	if readsCleaned(r.c.a) {
 		return r.readCleanedExport(ctx)

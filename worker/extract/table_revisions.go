@@ -21,7 +21,7 @@ func warnOfTableRevisions(c *config, carried carriedOver) []string {
 	}
 	key := c.source.Postgres.Filled().Key
 	hasOneRowPerID := detect.ContainsColumn(schema.OperandNames(columns.ID), key)
-	if !hasRevisions(columns) || hasOneRowPerID {
+	if !columns.HasRevisions() || hasOneRowPerID {
 		return nil
 	}
 	return []string{"if several rows of a table belong to one answer, data.columns.updated chooses only their outcome. A newer row does not " +

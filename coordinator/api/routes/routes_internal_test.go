@@ -157,6 +157,7 @@ func TestRoles_HaveExpectedPermissions(t *testing.T) {
 		"both GET /v1/students/{student}":                   true,
 		"both POST /v1/jobs":                                false,
 		"app /invocations":                                  true,
+		"app POST /v1/tables/invocations":                   true,
 		"app POST /v1/students/{student}/attempts":          true,
 		"app GET /v1/jobs":                                  false,
 		"admin POST /v1/tokens":                             true,

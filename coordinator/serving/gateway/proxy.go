@@ -36,11 +36,9 @@ func (g *Gateway) score(w http.ResponseWriter, r *http.Request) error {
 // proxy forwards a request to a replica and relays the response to the client. It writes errors itself, in the format
 // that replicas use, and always returns nil.
 func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
-	body, err := scoring.ReadBody(w, r)
-	if err != nil {
-		message := "the body cannot be read, or is longer than " + strconv.Itoa(scoring.MaxBody) + " bytes"
-		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", message)
-		return nil //nolint:nilerr // the error was written to the client
+	body, ok := readScoringBody(w, r)
+	if !ok {
+		return nil
 	}
 	students, err := scoring.Inspect(r.Header.Get("Content-Type"), body)
 	if err != nil {
@@ -49,6 +47,28 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 	}
 	service.NoteStudents(r.Context(), students...)
 
+	response, err := g.forward(w, r, body)
+	if err != nil {
+		g.writeScoringError(w, err)
+		return nil
+	}
+	w.WriteHeader(response.status)
+	_, _ = w.Write(response.body) // fails only if the client has disconnected
+	return nil
+}
+
+// readScoringBody returns the body of a request. If ok is false, it has written an error to the client.
+func readScoringBody(w http.ResponseWriter, r *http.Request) (body []byte, ok bool) {
+	body, err := scoring.ReadBody(w, r)
+	if err != nil {
+		message := "the body cannot be read, or is longer than " + strconv.Itoa(scoring.MaxBody) + " bytes"
+		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", message)
+	}
+	return body, err == nil
+}
+
+// forward sends a request with the given body to a replica. It returns the response, whose headers it has copied to w.
+func (g *Gateway) forward(w http.ResponseWriter, r *http.Request, body []byte) (*replicaResponse, error) {
 	ctx, cancel, timeout := withTimeouts(r.Context(), len(body))
 	defer cancel()
 	request := replicaRequest{
@@ -60,21 +80,17 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 	}
 	search, err := g.newProxySearch(r, request)
 	if err != nil {
-		g.writeScoringError(w, err)
-		return nil
+		return nil, err
 	}
 	response, responder, err := search.run(ctx)
 	if err != nil {
-		g.writeScoringError(w, err)
-		return nil
+		return nil, err
 	}
 
 	maps.Copy(w.Header(), forwardedHeader(response.header))
 	setVersionHeaders(w, search.name, responder.version)
 	g.markDegraded(w)
-	w.WriteHeader(response.status)
-	_, _ = w.Write(response.body) // fails only if the client has disconnected
-	return nil
+	return response, nil
 }
 
 // newProxySearch returns the search that sends request to a replica of the model and version that r names.

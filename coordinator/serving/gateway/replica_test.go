@@ -120,7 +120,7 @@ func newRealReplica(t *testing.T, s kernels.Shape, kind replicaKind) *realReplic
 
 func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.Request) {
 	var q wire.StepRequest
-	if json.NewDecoder(req.Body).Decode(&q) != nil {
+	if req.URL.Path == "/invocations" || json.NewDecoder(req.Body).Decode(&q) != nil {
 		to.ServeHTTP(w, req)
 		return
 	}
