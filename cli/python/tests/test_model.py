@@ -119,15 +119,14 @@ class VersionTest(unittest.TestCase):
 
 class ChangingDeploymentTest(unittest.TestCase):
     def test_a_version_that_stops_serving_during_a_call_is_reported(self) -> None:
-        responses = [Answer(b'{"predictions": [{"add": 0.5}]}', 0)]  # the deployment changes after the first request
+        responses = [Answer(b'{"students": ["ida"], "predictions": [{"add": 0.5}]}', 0)]  # only the first succeeds
 
         def respond(_method: str, path: str, *_: object, **__: object) -> Answer:
-            if path == "/invocations":
+            if path == "/v1/tables/invocations":
                 if not responses:
                     raise cohort.Conflict("sums@4 has no replica")
                 return responses.pop()
             bodies: dict[str, Any] = {
-                "/v1/columns": {"columns": {}},
                 "/v1/deployments/sums": {"routes": [{"version": 4, "percent": 0}, {"version": 5, "percent": 100}]},
                 "/v1/models/sums/versions/4": {"stage": "archived"},
             }
@@ -136,9 +135,24 @@ class ChangingDeploymentTest(unittest.TestCase):
         client = cohort.Client("127.0.0.1:1", token="", transport=mock.Mock(Transport, request=respond))
         columns = {"student": "who", "skill": "topic", "correct": {"column": "ok"}}
         answers = pd.DataFrame({"who": ["ida", "max"], "topic": ["add", "add"], "ok": [1, 0]})
-        batches: list[object] = [(["ida"], {}), (["max"], {})]
         with (
-            mock.patch("cohort.models.split_by_student", return_value=batches),
+            mock.patch("cohort.answers._BATCH_ROWS", 1),
             self.assertRaisesRegex(cohort.Conflict, "sums@4 cannot predict.*To predict with sums@5"),
         ):
             cohort.Model(client, "sums", 4, "sums-1", columns).predict(answers)
+
+    def test_an_older_cluster_is_reported(self) -> None:
+        def respond(_method: str, path: str, *_: object, **__: object) -> Answer:
+            bodies: dict[str, Any] = {
+                "/v1/status": {"feature_level": 29},
+                "/v1/deployments/sums": {"routes": [{"version": 4, "percent": 100}]},
+                "/v1/models/sums/versions/4": {"stage": "production"},
+            }
+            if path not in bodies:
+                raise cohort.NotFound("no such route")
+            return Answer(json.dumps(bodies[path]).encode(), 0)
+
+        client = cohort.Client("127.0.0.1:1", token="", transport=mock.Mock(Transport, request=respond))
+        model = cohort.Model(client, "sums", 4, "sums-1", {"student": "who", "skill": "topic", "correct": "ok"})
+        with self.assertRaisesRegex(cohort.NotFound, "older than this client: upgrade all coordinators"):
+            model.predict(pd.DataFrame({"who": ["ida"], "topic": ["add"], "ok": [1]}))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import unittest
 from datetime import date, datetime, timedelta, timezone
 from importlib import import_module
@@ -11,7 +12,7 @@ import pandas as pd
 import polars as pl
 
 import cohort
-from cohort.answers import read_answers
+from cohort.answers import AnswerTable
 from cohort.frames import check_frame, pack_frame
 
 pa = import_module("pyarrow")
@@ -37,12 +38,6 @@ def tidy_answers() -> pd.DataFrame:
     )
 
 
-def read(rows: dict[str, Any], multi_skill: str = "combine", **columns: Any) -> list[list[Any]]:
-    frame = pd.DataFrame({"who": "s", "what": "a", "right": 1, **rows})
-    answers, _ = read_answers(frame, COLUMNS | columns, multi_skill)
-    return [list(row)[1:] for row in answers.itertuples(index=False)]
-
-
 class TablesTest(unittest.TestCase):
     def test_polars_and_arrow_give_the_same_upload_as_pandas(self) -> None:
         columns: dict[str, list[Any]] = {
@@ -63,46 +58,32 @@ class TablesTest(unittest.TestCase):
                 check_frame(data)
 
 
-class ReadAnswersTest(unittest.TestCase):
-    def test_rows_of_one_answer_are_merged(self) -> None:
-        rows = {"what": ["b", "a", "a", "a"], "right": [0, 0, 0, 1], "when": [1, 1, 2, 2], "task": "q"}
-        for multi_skill, want in (("combine", [["a", "b"], "a"]), ("repeat", ["a", "b", "a"]), ("first", ["a", "a"])):
-            self.assertEqual([row[0] for row in read(rows, multi_skill)], want)
-        self.assertEqual([row[1] for row in read(rows)], [False, True])
-        self.assertEqual([row[1] for row in read(rows, updated="$first")], [False, False])
-        self.assertEqual([row[1] for row in read(rows | {"v": [1, 1, 10, 9]}, updated="v")], [False, False])
-        self.assertEqual([row[0] for row in read(rows | {"n": [10, 9, 11, 11]}, id="n")], ["a", "b", "a"])
-        self.assertEqual(len(read(rows | {"task": None})), 4)
+class AnswerTableTest(unittest.TestCase):
+    def test_only_mapped_columns_are_sent(self) -> None:
+        frame = pd.DataFrame({"Who": ["s"], "what": "a", "right": 1, "day": "2026-01-02", "clock": "10:00", "age": 9})
+        table = AnswerTable(frame, COLUMNS | {"time": "day + clock", "id": "key", "groups": ["age"]})
+        self.assertEqual(table.columns, {"student": "who", "skill": "what", "correct": "right", "time": "day + clock"})
+        self.assertEqual(list(table.batches()), ["Who,what,right,day,clock\ns,a,1,2026-01-02,10:00\n"])
 
-    def test_skills_are_split_and_missing_skills_are_skipped(self) -> None:
-        lists = [[1, 2], "{1,2}", "[1.0 2.0]", "c('1', '2')", "NA", [], -1]
-        self.assertEqual([row[0] for row in read({"what": lists})], [["1", "2"]] * 4)
-        self.assertEqual(read({"what": ["a; b"]}, skill_separator=";")[0][0], ["a", "b"])
-        self.assertEqual([row[0] for row in read({"what": ["NA", "-", "(x)"]}, missing=["-"])], ["NA", "(x)"])
-
-    def test_correctness_follows_the_job(self) -> None:
-        cases: list[tuple[list[Any], Any, list[Any]]] = [
-            ([1, 0.5, 0, None, "ja"], "right", [True, False, "ja"]),
-            (["A", "b", "skip"], {"column": "right", "right": "A", "wrong": "B", "drop": ["skip"]}, [True, False]),
-            ([0.5, "40%", "3 / 4"], {"column": "right", "threshold": 0.5}, [True, False, True]),
-            ([2.0, 1], {"column": "right", "equals": "two"}, [True, False]),
-            ([2, 1, 0], "right + two", [True, False]),
-        ]
-        for values, correct, want in cases:
-            self.assertEqual([row[1] for row in read({"right": values, "two": 2}, correct=correct)], want, correct)
-
-    def test_times_follow_the_job(self) -> None:
-        for when, columns, want in (
-            ("02/01/26 10:00", {"time_format": "dmy"}, "2026-01-02 10:00"),
-            (86400.5, {"time_unit": "s since 2026-01-01"}, "2026-01-02T00:00:00.500000Z"),
-            (639029448000000000, {"time_unit": "ticks"}, "2026-01-02T10:00:00.000000"),
-            ("2026-01-02", {"time": "when + clock"}, "2026-01-02 10:00"),
-        ):
-            self.assertEqual(read({"when": [when], "clock": "10:00"}, "combine", **columns)[0][-1], want)
+    def test_the_rule_for_repeated_records_is_sent(self) -> None:
+        self.assertEqual(AnswerTable(tidy_answers(), COLUMNS | {"updated": "$first"}).columns["updated"], "$first")
 
     def test_a_missing_column_is_named(self) -> None:
         with self.assertRaisesRegex(ValueError, "skill='topic'"):
-            read({"when": [1]}, skill="topic")
+            AnswerTable(tidy_answers(), COLUMNS | {"skill": "topic"})
+
+    def test_batches_have_whole_students_and_similar_sizes(self) -> None:
+        ids: list[object] = [*range(5_001), *(f"{k}.0" for k in range(5_001)), None]
+        table = AnswerTable(pd.DataFrame({"who": ids, "what": "a", "right": 1}), COLUMNS)
+        rows_per_student = [pd.read_csv(io.StringIO(text))["who"].value_counts() for text in table.batches()]
+        self.assertEqual([len(rows) for rows in rows_per_student], [2_501, 2_500])
+        self.assertEqual(set(pd.concat(rows_per_student)), {2})
+
+    def test_predictions_get_the_callers_ids_in_order_of_time(self) -> None:
+        times = ["2026-01-03", "2026-01-02", "2026-01-01"]
+        table = AnswerTable(pd.DataFrame({"who": [7.0, 8.0, 9.0], "what": "a", "right": 1, "when": times}), COLUMNS)
+        labelled = table.label({"7.0": {"a": 0.7}, "9": {"a": 0.9}})
+        self.assertEqual(list(labelled["a"].items()), [(9.0, 0.9), (7.0, 0.7)])
 
 
 class TrainingFrameTest(unittest.TestCase):
@@ -128,6 +109,11 @@ class TrainingFrameTest(unittest.TestCase):
         self.assertIn("a+b", want.columns)
         for data in (export, table, pa.table(table)):
             pd.testing.assert_frame_equal(model.predict(data, at=at), want, check_like=True)
+
+        with self.assertWarnsRegex(UserWarning, "read in the given order"):
+            self.assertEqual(len(model.predict(export.assign(day="soon"))), 40)
+        with self.assertRaisesRegex(ValueError, "no row with a student"):
+            model.predict(export.assign(right=None))
 
         held_out = model.predictions().merge(tidy, left_on="id", right_on="key", suffixes=("", "_given"))
         self.assertEqual(len(held_out), model.results()["answers"]["rekt"])

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import warnings
 from typing import TYPE_CHECKING, Any
 
-from cohort.answers import read_answers
+from cohort.answers import AnswerTable
 from cohort.errors import Conflict, NotFound
 from cohort.frames import FIELDS, TIME_FIELDS, check_frame, select_column
+from cohort.models import prediction_params
 from cohort.tables import import_pandas
 
 if TYPE_CHECKING:
@@ -20,6 +22,7 @@ if TYPE_CHECKING:
     from cohort.tables import Table
 
 _INPUTS = ("time", "item")  # the optional columns that predict() requires if training had them
+_READS_TABLES = 30  # the feature level of the first release that has POST /v1/tables/invocations
 
 
 class Model:
@@ -70,18 +73,11 @@ class Model:
         frame, zone = check_frame(data), zone or self._columns.get("time_zone")
         if not set(without) <= set(_INPUTS):
             raise ValueError(f'without={without!r} is invalid: pass a list with "time", "item" or both')
-        if self._data.get("layout"):  # the training data had a row per student, so frame has other columns
-            found = self.client._find_answer_columns(frame, self._plain_columns(frame))
-            self._check_inputs(frame, found, without)
-            kept = {field: name for field, name in found.items() if field not in without}
-            renamed = import_pandas().DataFrame({field: select_column(frame, name) for field, name in kept.items()})
-            return self._predict(renamed, skills, at, zone, {field: field for field in kept})
-        trained = {key: value for key, value in self._columns.items() if key not in without}
-        answers, students = read_answers(frame, trained, self._data.get("multi_skill", "combine"))
-        self._check_inputs(frame, set(answers.columns), without)
-        columns = {name: name for name in answers.columns}
-        p = self._predict(answers, skills, at, zone, columns)
-        return p.rename(index=students)
+        is_long = not self._data.get("layout")  # otherwise the training data had a row per student, and other columns
+        try:
+            return (self._predict_table if is_long else self._predict_answers)(frame, skills, at, zone, without)
+        except (Conflict, NotFound) as e:
+            raise type(e)(self._explain_refusal(e)) from e
 
     def score(
         self, data: Table | str, *, at: date | str | None = None, zone: str | None = None, progress: bool = True
@@ -143,20 +139,49 @@ class Model:
                     f'pass without=["{field}"]; the columns are {", ".join(map(str, frame.columns))}'
                 )
 
-    def _predict(
+    def _predict_table(
         self,
-        answers: DataFrame,
+        frame: DataFrame,
         skills: Sequence[str] | None,
         at: date | str | None,
         zone: str | None,
-        columns: Mapping[str, str],
+        without: Sequence[str],
     ) -> DataFrame:
-        try:
-            return self.client.predict(answers, skills, at=at, zone=zone, columns=columns, model=self._reference)
-        except (Conflict, NotFound) as e:
-            raise type(e)(self._explain_not_serving()) from e
+        """Predict from a table with the columns of the training data."""
+        columns = {key: value for key, value in self._columns.items() if key not in without}
+        table = AnswerTable(frame, columns | ({"time_zone": zone} if zone else {}))
+        self._check_inputs(frame, table.fields, without)
+        params = prediction_params(skills, at, zone)
+        body = {"columns": table.columns, "multi_skill": self._data.get("multi_skill"), "params": params}
+        predictions: dict[str, dict[str, float]] = {}
+        for text in table.batches():
+            reply = self.client._transport.request(
+                "POST", "/v1/tables/invocations", {**body, "csv": text}, query={"model": self._reference}
+            ).json()
+            for warning in reply.get("warnings", []):
+                warnings.warn(warning, stacklevel=3)
+            predictions.update(zip(reply["students"], reply["predictions"], strict=True))
+        if not predictions:
+            raise ValueError("data has no row with a student, a skill and a graded answer")
+        return table.label(predictions)
 
-    def _explain_not_serving(self) -> str:
+    def _predict_answers(
+        self,
+        frame: DataFrame,
+        skills: Sequence[str] | None,
+        at: date | str | None,
+        zone: str | None,
+        without: Sequence[str],
+    ) -> DataFrame:
+        """Predict from a table with one row per answer, whose columns are detected."""
+        found = self.client._find_answer_columns(frame, self._plain_columns(frame))
+        self._check_inputs(frame, found, without)
+        kept = {field: name for field, name in found.items() if field not in without}
+        answers = import_pandas().DataFrame({field: select_column(frame, name) for field, name in kept.items()})
+        columns = {field: field for field in kept}
+        return self.client.predict(answers, skills, at=at, zone=zone, columns=columns, model=self._reference)
+
+    def _explain_refusal(self, error: Conflict | NotFound) -> str:
         """Return why this version cannot predict, which versions are serving, and what to call instead."""
         serving = " and ".join(f"{self.name}@{version}" for version in self.client._serving_versions(self.name))
         alternative = f"No version of {self.name} is serving."
@@ -166,6 +191,11 @@ class Model:
             stage = self.client._find_version(self._reference)["stage"]
         except NotFound:
             return f"{self._reference} cannot predict because it was deleted: train it again. {alternative}"
+        if serving and isinstance(error, NotFound) and self.client._feature_level() < _READS_TABLES:
+            return (
+                f"{self._reference} cannot predict because the cluster is older than this client: upgrade all "
+                "coordinators to 1.30, or use the client of the cluster's release"
+            )
         commands = self._deploy_commands(is_archived=stage == "archived", is_deployed=bool(serving))
         return (
             f"{self._reference} cannot predict because it is not serving: "

@@ -24,6 +24,15 @@ if TYPE_CHECKING:
 _USUAL_NAMES = {"time_us": "time", "elapsed_ms": "elapsed", "elapsed": "elapsed", "order": "order"}
 
 
+def prediction_params(skills: Sequence[str] | None, at: date | str | None, zone: str | None) -> dict[str, Any]:
+    """Return the params of a request for predictions that are labelled by skill."""
+    given = {"output": "named", "at": as_date_text(at), "zone": zone}
+    params: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
+    if skills is not None:
+        params["skills"] = as_names(skills, "skills")
+    return params
+
+
 class Models:
     """The client's model methods."""
 
@@ -67,10 +76,7 @@ class Models:
         """
         data = check_frame(data)
         names = self._find_answer_columns(data, columns or {})
-        given = {"output": "named", "at": as_date_text(at), "zone": zone}
-        params: dict[str, Any] = {key: value for key, value in given.items() if value is not None}
-        if skills is not None:
-            params["skills"] = as_names(skills, "skills")
+        params = prediction_params(skills, at, zone)
         rows: list[dict[str, object]] = []
         for students, frame in split_by_student(data, names):
             body = {"dataframe_split": frame, "params": params}

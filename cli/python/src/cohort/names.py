@@ -66,7 +66,8 @@ def normalize_id(text: str) -> str:
     if _EXPONENT.fullmatch(text) and (number := float(text)).is_integer() and number < EXACT_FLOATS:
         return str(int(number))
     text = normalize_name(text)  # an import also normalizes twice
-    return whole_number(text) or text
+    whole = _WHOLE_NUMBER.fullmatch(text)
+    return whole[1] if whole else text
 
 
 def find_lost_digits(text: str) -> str | None:
@@ -74,12 +75,6 @@ def find_lost_digits(text: str) -> str | None:
     if _LONG_FLOAT.fullmatch(text) and EXACT_FLOATS <= abs(float(text)) < float("inf"):
         return "the number is a float that has lost its last digits: read the column as text or as integers"
     return None
-
-
-def whole_number(text: str) -> str | None:
-    """Return 12 for 12 or 12.0, and None for a text that is not an integer in plain notation."""
-    found = _WHOLE_NUMBER.fullmatch(text)
-    return found[1] if found else None
 
 
 def _visible(word: str) -> str:

@@ -9,8 +9,8 @@ from decimal import Decimal
 from typing import Any
 from uuid import UUID
 
-from cohort.cells import read_outcome
 from cohort.names import find_lost_digits, normalize_id
+from cohort.outcomes import read_outcome
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
