@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-erasures bench-import bench-export bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-gpu-counts bench-instructions
+.PHONY: bench-erasures bench-import bench-export bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-python bench-students bench-courses bench-learning bench-gpu-counts bench-instructions
 
 ## Generated files
 
@@ -98,6 +98,10 @@ bench-pipeline: build # time a default pipeline from the log to the first predic
 FLAGS ?=
 bench-mlflow: # compare search_runs, log_metric and uploads with "mlflow server" on SQLite, which it installs; needs 13 GB of disk
 	$(GO) test -run '^$$' -bench SideBySide -benchtime 1x -timeout 60m ./bench/mlflow $(FLAGS)
+
+# FLAGS takes the flags of bench/python/frames.py, or another release as BINARY:CLIENT.
+bench-python: build # measure the Python client's predictions and downloads on a million answers
+	$$(.ci/interop/python/install) bench/python/frames.py bin/cohort:cli/python/src $(FLAGS)
 
 # BINARY measures another binary. FLAGS takes the flags of bench/students, such as "-small 5000 -large 50000" or "-year".
 BINARY ?=
