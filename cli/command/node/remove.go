@@ -27,7 +27,8 @@ A running coordinator first archives its audit trail to audit.to. If that is not
 command prints a warning and still removes the coordinator.
 
 A removed worker no longer appears in lists, alerts and erasure certificates, so wipe its disk.
-Removal ends a kept drain and revokes nothing: a worker that returns registers again.`
+Removal ends a kept drain, and a training run stops waiting for the worker. It revokes nothing:
+a worker that returns registers again.`
 	return c
 }
 

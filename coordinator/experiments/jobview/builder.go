@@ -13,7 +13,7 @@ import (
 type Builder struct {
 	Progress *Progress
 	Now      func() time.Time
-	// HeldBack returns the stages of a job that reservations have held back.
+	// HeldBack returns the stages of a job that reservations or idle tasks have held back.
 	HeldBack func(job string) state.HeldBack
 	// LacksHistories reports whether the coordinators lack the mask key of a job's students.
 	LacksHistories func(v *state.View, j *wire.Job) bool

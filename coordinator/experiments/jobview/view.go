@@ -28,7 +28,7 @@ func Of(v *state.View, w *state.Watch, j *wire.Job, limit int) wire.JobView {
 	return WithHeldBack(v, w, j, limit, nil)
 }
 
-// WithHeldBack is like Of, but the reasons also name the reservations that hold the job's stages back.
+// WithHeldBack is like Of, but the reasons also say who holds the job's stages back.
 func WithHeldBack(v *state.View, w *state.Watch, j *wire.Job, limit int, held state.HeldBack) wire.JobView {
 	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: v.MergedResult(w, j.ID)}
 	if warning := v.ExplainAnswerUse(j); warning != "" { // it cannot be part of the stage's own result, which other runs reuse

@@ -1,6 +1,8 @@
 package jobview
 
 import (
+	"fmt"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/phrase"
@@ -31,17 +33,28 @@ func waitReason(v *state.View, s *wire.Stage) string {
 	return phrase.WaitsFor + "its parts"
 }
 
-// extendReason returns a stage, or a copy whose reason names the owner of the reservation if the stage is held back.
+// extendReason returns a stage, or a copy whose reason says who holds it back.
 func extendReason(h state.HeldBack, s *wire.Stage) *wire.Stage {
-	job, ok := h[s.Name]
+	hold, ok := h[s.Name]
 	if !ok || s.Status != wire.Pending { // the stage may have started since the scheduler's decision
 		return s
 	}
-	owner := "job " + job
-	if job == "" || job == s.Job {
+	extended := *s
+	extended.Reason += "; " + describeHold(hold, s.Job)
+	return &extended
+}
+
+func describeHold(hold state.Hold, waitingJob string) string {
+	owner := "job " + hold.Job
+	if hold.Job == "" || hold.Job == waitingJob {
 		owner = "another stage"
 	}
-	extended := *s
-	extended.Reason += "; the free resources are reserved for " + owner
-	return &extended
+	if !hold.IsPatient {
+		return "the free resources are reserved for " + owner
+	}
+	text := owner + " is below its minimum of workers, and keeps its idle workers for up to five minutes"
+	if hold.Awaited != "" {
+		text += fmt.Sprintf(`: if worker %s will not return, run "cohort node remove %[1]s"`, hold.Awaited)
+	}
+	return text
 }

@@ -46,7 +46,7 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		return
 	}
 	delete(p.belowMinimum, stageID(s))
-	delete(p.queue.belowMinimumSince, stageID(s))
+	delete(p.queue.teams, stageID(s))
 	g.placed = missing
 	g.pending = growth
 	p.growing = append(p.growing, g)

@@ -118,7 +118,7 @@ func TestDecide_KeepsPlaceOfStageThatGaveWay(t *testing.T) {
 	c.Node("f", 1)
 	c.settleRecalls()
 	c.expectTasks("on three workers", map[string]int{"small": 2})
-	c.Expect("held back", state.HeldBack{"commands": "large"}, c.Queue.HeldBack["later"])
+	c.Expect("held back", state.HeldBack{"commands": {Job: "large"}}, c.Queue.HeldBack["later"])
 	c.finishOneTask("small")
 	c.expectTasks("after the small job", map[string]int{"large": 3})
 }
