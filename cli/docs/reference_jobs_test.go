@@ -36,7 +36,6 @@ kind: pipeline
 data:
   events: assist2009_events.csv.gz
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
-mask: {key: env:MASK_KEY}
 split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
 model: {kind: rekt}
 train: {workers: 2}

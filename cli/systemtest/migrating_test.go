@@ -17,10 +17,11 @@ func TestMigrationGuide_JobFilesRun(t *testing.T) {
 	const key = "a mask key for the migration guide"
 	dir := t.TempDir()
 	exports := t.TempDir()
-	env := []string{"COHORT_ADDR=" + startClusterOf(t, node.Config{Workers: 1, MaskKey: []byte(key)}).URL()}
+	config := node.Config{Workers: 1, MaskKey: []byte(key), MaskReference: "file:" + write(t, "key", key)}
+	env := []string{"COHORT_ADDR=" + startClusterOf(t, config).URL()}
 	page, _ := docs.Find("migrating")
 	text := strings.NewReplacer(
-		"exports/", exports+"/", "url: exports", "url: "+exports, "env:MASK_KEY", "file:"+write(t, "key", key),
+		"exports/", exports+"/", "url: exports", "url: "+exports,
 		"daily.yaml", filepath.Join(dir, "daily.yaml"), "weekly.yaml", filepath.Join(dir, "weekly.yaml"), "users.parquet", filepath.Join(dir, "users.parquet"),
 	).Replace(page.Text)
 	text = regexp.MustCompile(`cron: "0 \d+`).ReplaceAllString(text, fmt.Sprintf(`cron: "0 %d`, distantHour))
