@@ -32,11 +32,11 @@ const loginsFile = "login.yaml"
 // LoginsPath returns the path of the logins file, which is next to the user's settings file. It returns "" if the user
 // has no configuration directory.
 func (p *Session) LoginsPath() string {
-	files := p.Files()
-	if len(files) < 2 {
+	dir := p.configDir()
+	if dir == "" {
 		return ""
 	}
-	return filepath.Join(filepath.Dir(files[1]), loginsFile)
+	return filepath.Join(dir, loginsFile)
 }
 
 // ReadLogins reads the saved logins. A missing file has none.
@@ -56,7 +56,7 @@ func (p *Session) ReadLogins() (l Logins, err error) {
 func (p *Session) SaveLogin(next SavedLogin) error {
 	path := p.LoginsPath()
 	if path == "" {
-		return errors.New("cannot save the login because neither XDG_CONFIG_HOME nor HOME is set; set COHORT_TOKEN instead")
+		return errors.New("cannot save the login because neither XDG_CONFIG_HOME nor HOME names a usable directory; set COHORT_TOKEN instead")
 	}
 	l, err := p.ReadLogins()
 	if err != nil {
