@@ -38,9 +38,22 @@ type outcome struct {
 	err     error
 }
 
+// preferredListener is the address that the manual tells administrators to register. RFC 8252 requires providers to accept
+// any port on a loopback address, but Okta and Auth0 compare the port.
+const preferredListener = "127.0.0.1:7069"
+
+// listenForRedirect listens on the preferred address, or else on any free port.
+func listenForRedirect(ctx context.Context) (net.Listener, error) {
+	var config net.ListenConfig
+	if listener, err := config.Listen(ctx, "tcp", preferredListener); err == nil {
+		return listener, nil
+	}
+	return config.Listen(ctx, "tcp", "127.0.0.1:0")
+}
+
 // inBrowser sends the user to the provider and waits for the browser's redirect.
 func (f *flow) inBrowser(ctx context.Context) (Result, error) {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	listener, err := listenForRedirect(ctx)
 	if err != nil {
 		return Result{}, fmt.Errorf("listen for the browser's login redirect: %w", err)
 	}
@@ -79,6 +92,10 @@ func (f *flow) show(ctx context.Context, address, listener string) error {
 		if _, port, err := net.SplitHostPort(listener); err == nil {
 			text += "If your browser is on another machine, forward the port first: ssh -L " + port + ":" + listener + " HOST\n"
 		}
+	}
+	if listener != preferredListener {
+		text += preferredListener + " is not available, so this login uses another port.\n" +
+			"If your provider rejects the redirect URI, stop the program that uses that address, or pass --device.\n"
 	}
 	if _, err := fmt.Fprintf(f.Out, text, address); err != nil {
 		return fmt.Errorf("print the login URL: %w", err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -20,6 +21,7 @@ import (
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/oidc/oidctest"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -114,6 +116,48 @@ func TestRun_LogsInThroughBrowser(t *testing.T) {
 	}
 	if scope := asked.Query().Get("scope"); scope != "openid email groups" {
 		t.Errorf("scopes %q are asked for", scope)
+	}
+}
+
+// documentedListener is the address in the manual's redirect URI. A test in another process may hold it briefly.
+const documentedListener = "127.0.0.1:7069"
+
+// logInThroughBrowser completes a login, and returns the address to which the provider redirected, and the login's output.
+func logInThroughBrowser(t *testing.T, p *oidctest.Provider) (listener, output string) {
+	t.Helper()
+	var b browser
+	var out strings.Builder
+	r := requestTo(p, b.open)
+	r.Out = &out
+	if _, err := signin.Run(t.Context(), r); err != nil {
+		t.Fatal(err)
+	}
+	b.pending.Wait()
+	return b.landed.Host, out.String()
+}
+
+func TestRun_PrefersDocumentedPort(t *testing.T) {
+	p := oidctest.Start(t)
+	poll.Until(t, "a login uses "+documentedListener+" without a notice", func() bool {
+		listener, output := logInThroughBrowser(t, p)
+		return listener == documentedListener && !strings.Contains(output, "another port")
+	})
+}
+
+func TestRun_UsesAnotherPortIfDocumentedPortIsTaken(t *testing.T) {
+	var taken net.Listener
+	poll.Until(t, "the test holds "+documentedListener, func() bool {
+		var err error
+		taken, err = new(net.ListenConfig).Listen(t.Context(), "tcp", documentedListener)
+		return err == nil
+	})
+	defer taken.Close() //nolint:errcheck // tests
+	listener, output := logInThroughBrowser(t, oidctest.Start(t))
+	if !strings.HasPrefix(listener, "127.0.0.1:") {
+		t.Errorf("the browser was redirected to %s, want a port of 127.0.0.1", listener)
+	}
+	if want := documentedListener + " is not available"; !strings.Contains(output, want) {
+		t.Errorf("the output is %q, want it to contain %q", output, want)
 	}
 }
 
