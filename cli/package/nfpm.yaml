@@ -10,7 +10,10 @@ description: |-
   A single binary provides the coordinator, the worker and the CLI.
 contents:
   - {src: bin/package/usr, dst: /usr, type: tree}
-  - {src: bin/package/etc/cohort/*, dst: /etc/cohort/, type: config|noreplace}
+  # dpkg prompts if both the user and the package have changed a conffile, so postinstall copies the templates instead.
+  - {dst: /etc/cohort, type: dir, packager: deb}
+  # rpm never prompts, and would move the user's files away if a newer package did not list them.
+  - {src: bin/package/usr/share/cohort/config/*, dst: /etc/cohort/, type: config|noreplace, packager: rpm}
 scripts:
   postinstall: cli/package/postinstall
   preremove: cli/package/preremove

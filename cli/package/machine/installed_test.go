@@ -115,7 +115,53 @@ func TestPackages_ClusterKeepsWorkingDuringRollingUpgrade(t *testing.T) {
 	}
 
 	third.Run("apt-get", "purge", "-y", "cohort")
-	third.Shell("! ls -d /etc/cohort/*.yaml /var/lib/cohort")
+	if left := third.Shell("find /etc /var/lib -path '/etc/cohort/*.yaml' -o -path /var/lib/cohort"); left != "" {
+		t.Errorf("the purge left these files, want none:\n%s", left)
+	}
+}
+
+// An upgrade asks nothing although the template has changed, and does not wait for a coordinator that waits for its peers.
+func TestPackages_UpgradeKeepsConfigurationOfWaitingCoordinator(t *testing.T) {
+	h := host{machine.Boot(t, prepared(t, "debian")), 1}
+	h.install(t, "one")
+	const config = `{data_dir: ` + data + `, http: 127.0.0.1:7070, raft: 127.0.0.1:7071, gossip: 127.0.0.1:7072, stream: 127.0.0.1:7073,
+  join: [127.0.0.1:7070, 127.0.0.2:7070, 127.0.0.3:7070], join_token: "env:COORDINATOR",
+  static_tokens: {admin: "env:ADMIN", coordinator: "env:COORDINATOR", worker: "env:WORKER"}}`
+	h.Shell(`for name in ADMIN COORDINATOR WORKER; do echo "$name=$(cat /proc/sys/kernel/random/uuid)"; done > /etc/cohort/secrets.env`)
+	h.Shell("echo '" + config + "' > /etc/cohort/coordinator.yaml && rm /etc/cohort/worker.yaml")
+	h.Run("systemctl", "enable", "--now", "--no-block", coordinator)
+	machine.Until(t, "the coordinator waits for its peers", func() bool {
+		return strings.Contains(h.Run("journalctl", "-u", coordinator), "127.0.0.2:7070")
+	})
+	before := h.Process(coordinator)
+
+	h.copyPackage(t, "next")
+	h.Shell(`dpkg-deb -R cohort.deb next
+		find next -name coordinator.yaml -exec sed -i '1i # a new comment' {} +
+		dpkg-deb -Znone -b next cohort.deb`)
+	if out := h.Shell("timeout 300 apt-get install -y ./cohort.deb"); strings.Contains(out, "has not started again") {
+		t.Errorf("the upgrade waited for the coordinator, want no wait:\n%s", out)
+	}
+	if got := h.Run("cat", "/etc/cohort/coordinator.yaml"); got != config+"\n" {
+		t.Errorf("coordinator.yaml = %q, want %q", got, config)
+	}
+	h.Run("test", "!", "-e", "/etc/cohort/worker.yaml")
+	machine.Until(t, "the coordinator has restarted", func() bool {
+		pid := h.Process(coordinator)
+		return pid != 0 && pid != before
+	})
+}
+
+// The service's user can run commands in root's home directory, but a settings file that it cannot read is an error.
+func TestPackages_ServiceUserRunsCommandsInAnyDirectory(t *testing.T) {
+	h := host{machine.Boot(t, prepared(t, "debian")), 1}
+	h.install(t, "one")
+	const version = "setpriv --reuid cohort --regid cohort --clear-groups cohort version"
+	h.Shell("chmod 700 /root && " + version)
+	out := h.Shell("cd /tmp && install -m 600 /dev/null cohort.yaml && ! " + version)
+	if want := "cohort.yaml: permission denied"; !strings.Contains(out, want) {
+		t.Errorf("with an unreadable settings file, the output is %q, want %q", out, want)
+	}
 }
 
 // threeVote reports whether the output of "cohort node coordinators" shows a leader and two other voters.
