@@ -2,7 +2,11 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -48,6 +52,30 @@ func TestJoin_DoesNotTakeAMovedCoordinatorForItsDuplicate(t *testing.T) {
 		hasMoved := func(c wire.Coordinator) bool { return strings.HasPrefix(c.Raft, "127.0.0.3:") }
 		if err == nil && !slices.ContainsFunc(all, hasMoved) {
 			err = fmt.Errorf("got %+v", all)
+		}
+		return err
+	})
+}
+
+func TestStartCoordinator_NamesTheFormerIDOfARenamedMember(t *testing.T) {
+	t.Parallel()
+	_, second := startPair(t)
+	renamed := second.currentConfig()
+	renamed.ID = "mistyped"
+	renamed.Raft = second.current().raft
+	logged, err := os.Create(filepath.Join(t.TempDir(), "log"))
+	if err := errors.Join(err, second.Close()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = logged.Close() })
+	renamed.Logger = slog.New(slog.NewTextHandler(logged, nil))
+
+	mustStartCoordinator(t, renamed)
+
+	pollUntil(t, "the log advises the id c2", func(context.Context) error {
+		text, err := os.ReadFile(logged.Name())
+		if err == nil && !strings.Contains(string(text), "id: c2") {
+			err = fmt.Errorf("got %q", text)
 		}
 		return err
 	})

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"cohort/coordinator/cluster/consensus"
@@ -26,7 +25,7 @@ const (
 	catchUpTick     = 20 * time.Millisecond  // between checks of how much of the log is applied
 )
 
-// AdmissionPatience is how long a coordinator that belongs to no cluster waits before it calls WarnNobodyBootstraps.
+// AdmissionPatience is how long a coordinator that belongs to no cluster waits before it logs a warning.
 const AdmissionPatience = 10 * time.Second
 
 // WarnNobodyBootstraps logs that the coordinators at the join addresses may all be waiting for each other.
@@ -47,7 +46,7 @@ func (n *Node) maintain(ctx context.Context) {
 	contacted := len(n.Contacts) == 0
 	lastLogged := ""
 	began := time.Now()
-	warnOnce := sync.OnceFunc(func() { WarnNobodyBootstraps(n.Log, n.Contacts) })
+	n.warnOfChangedID()
 	// A node with a provisional cluster applies its whole log first, so that no write is lost if it rejoins an older
 	// cluster.
 	for n.Consensus.Provisional() && !n.Consensus.CaughtUp() {
@@ -74,7 +73,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.Log.Log(ctx, logLevelOf(err), "not admitted to the cluster yet", "error", err)
 		}
 		if err != nil && n.Consensus.Cluster() == "" && time.Since(began) > AdmissionPatience {
-			warnOnce()
+			n.explainWait(ctx, err)
 		}
 		if err != nil || n.Consensus.Provisional() {
 			wait = joinInterval

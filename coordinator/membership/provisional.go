@@ -57,12 +57,18 @@ func (n *Node) findOlderCluster(ctx context.Context) bool {
 
 // isListedBy reports whether the coordinator at addr belongs to a cluster that lists this coordinator as a member and
 // is led by another coordinator. That cluster cannot be this node's provisional cluster, which has no other member.
+// It warns if the cluster lists this coordinator's address under another ID.
 func (n *Node) isListedBy(ctx context.Context, addr string) bool {
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	all, err := n.olderClient(addr).Coordinators(ctx)
 	if err != nil {
 		return false
+	}
+	if former := n.findPredecessor(all); former != "" {
+		n.warnOnce(former, "this coordinator has bootstrapped a separate cluster at the address of a member of an older cluster",
+			"member", former, "help", fmt.Sprintf("to replace that member, run \"cohort node remove %s\" in the older cluster, "+
+				"and start this coordinator with join and a new data_dir; keep the old directory", former))
 	}
 	listed := slices.ContainsFunc(all, func(c wire.Coordinator) bool { return c.ID == n.ID && c.Raft != "" })
 	return listed && slices.ContainsFunc(all, func(c wire.Coordinator) bool { return c.ID != n.ID && c.Leader })
