@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -61,5 +62,37 @@ func TestReadCoordinatorFile_DoesNotGuessTheIDOfOlderData(t *testing.T) {
 
 	if err == nil || !strings.Contains(err.Error(), "set the id that the node had") {
 		t.Errorf("got %v, want an error that asks for the ID", err)
+	}
+}
+
+func TestReadNodeFiles_FollowTheHostNameUntilTheNodeHasData(t *testing.T) {
+	t.Parallel()
+	for file, wantsStored := range map[string]bool{
+		"unrelated": false, "tls.json": true, "raft/log.db": true, "blobs/a": true, coordinatorsFile: true,
+	} {
+		path, dir := writeNodeFile(t, "")
+		workerPath := filepath.Join(t.TempDir(), "worker.yaml")
+		storeID(dir, "the-image", slog.New(slog.DiscardHandler))
+		err := errors.Join(
+			os.WriteFile(workerPath, []byte("{data_dir: "+dir+", coordinators: [c1], join_token: 'env:TOKEN'}"), 0o600),
+			os.MkdirAll(filepath.Dir(filepath.Join(dir, file)), 0o700),
+			os.WriteFile(filepath.Join(dir, file), nil, 0o600),
+		)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		coordinator, coordinatorErr := ReadCoordinatorFile(path, "")
+		worker, workerErr := ReadWorkerFile(workerPath, "")
+
+		if err := errors.Join(coordinatorErr, workerErr); err != nil {
+			t.Fatal(err)
+		}
+		for _, id := range []string{coordinator.ID, worker.ID} {
+			isStored := id == "the-image"
+			if isStored != wantsStored {
+				t.Errorf("with the file %s: got the ID %q; want the stored ID: %t", file, id, wantsStored)
+			}
+		}
 	}
 }

@@ -13,7 +13,10 @@ import (
 	"cohort/dataplane/storage/durable"
 )
 
-// savedCoordinators is the content of coordinators.json in a worker's data directory.
+// coordinatorsFile is the file of a data directory in which a registered worker saves the coordinators' addresses.
+const coordinatorsFile = "coordinators.json"
+
+// savedCoordinators is the content of coordinatorsFile.
 type savedCoordinators struct {
 	Seeds   []string `json:"seeds"`   // the configured addresses
 	Members []string `json:"members"` // the addresses that the leader reported last
@@ -32,7 +35,7 @@ type knownCoordinators struct {
 // loadCoordinators reads the saved addresses. It ignores them if the seeds have changed, because the new seeds may belong to
 // another cluster.
 func loadCoordinators(dir string, seeds []string, log *slog.Logger) *knownCoordinators {
-	k := &knownCoordinators{path: filepath.Join(dir, "coordinators.json"), seeds: seeds, log: log}
+	k := &knownCoordinators{path: filepath.Join(dir, coordinatorsFile), seeds: seeds, log: log}
 	var saved savedCoordinators
 	text, err := os.ReadFile(k.path)
 	if err == nil {

@@ -113,7 +113,9 @@ type afterFailure func(ctx context.Context) error
 // obtainCertificate gets a certificate with the join token, unless the node has a certificate that has not expired.
 func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators []string, log *slog.Logger, after afterFailure) error {
 	problem := "this node has no certificate yet"
-	if p.credentials.Expired(time.Now()) {
+	if former := p.credentials.FormerID(); former != "" {
+		problem = "the id of this worker has changed, but its certificate is valid only for the id " + former
+	} else if p.credentials.Expired(time.Now()) {
 		problem = "the certificate of this node expired on " + p.credentials.Expiry().Format(time.DateOnly)
 	} else if p.credentials.AuthorityID() != "" {
 		return nil

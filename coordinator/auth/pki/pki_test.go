@@ -409,3 +409,28 @@ func TestOpen_ExplainsABadBlock(t *testing.T) {
 		}
 	}
 }
+
+func TestOpen_IgnoresButKeepsTheCertificateOfAWorkersFormerID(t *testing.T) {
+	dir := t.TempDir()
+	openAs := func(id string) *pki.Credentials {
+		c, err := pki.Open(dir, nil, wire.RoleWorker, id, nil, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	ca := newAuthority(t, nil)
+	certify(t, openAs("before"), time.Now(), ca)
+
+	renamed := openAs("after")
+
+	if got := renamed.AuthorityID(); got != "" {
+		t.Errorf("the renamed worker has a certificate of CA %s, want none", got)
+	}
+	if got := renamed.FormerID(); got != "before" {
+		t.Errorf("former ID = %q, want before", got)
+	}
+	if got := openAs("before").AuthorityID(); got != ca.ID {
+		t.Errorf("CA after the change was undone = %q, want %q", got, ca.ID)
+	}
+}
