@@ -40,7 +40,10 @@ func (c *comparer) countCopies(s *checkedStudent) {
 		if added := int64(n - (to - from)); added > 0 && !isLastAccepted {
 			c.copies.added += added
 			c.copies.late += added * oneIf(to < len(accepted))
-			c.copies.copied += min(added, c.countSurplus(s, rest[:n], from, to))
+			surplus := min(added, c.countSurplus(s, rest[:n], from, to))
+			if 2*surplus >= int64(to-from) { // a reload repeats most events of a time, whereas late retries on a date repeat few
+				c.copies.copied += surplus
+			}
 		}
 		rest = rest[n:]
 	}

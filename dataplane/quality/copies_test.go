@@ -53,6 +53,12 @@ func TestDrift_StopsOnlyIfMostAddedEventsAreCopies(t *testing.T) {
 	duringDay := func(minutes time.Duration) []history {
 		return prefixes(dates, until(all, night(3).Add(6*time.Hour+minutes*time.Minute)), 1)
 	}
+	withoutEndsOfDays := mapEvents(dates, func(k int, e dataplane.Event) history {
+		if k%10 >= 7 {
+			return nil
+		}
+		return history{e}
+	})
 	for name, c := range map[string]struct {
 		accepted, now []history
 		wantStop      bool
@@ -66,6 +72,7 @@ func TestDrift_StopsOnlyIfMostAddedEventsAreCopies(t *testing.T) {
 		"only the IDs are new":             {upTo(3), reloaded(upTo(4), night(0)), false},
 		"accepted copies stay":             {reloaded(upTo(3), night(3)), reloaded(upTo(4), night(3)), false},
 		"a day without times is continued": {duringDay(2), duringDay(10), false},
+		"days without times get late rows": {withoutEndsOfDays, dates, false},
 		"a day without times is regraded":  {fourDays, corrupt(fourDays, night(0), night(3), markRight), false},
 	} {
 		t.Run(name, func(t *testing.T) {
