@@ -79,6 +79,11 @@ class AnswerTableTest(unittest.TestCase):
         self.assertEqual([len(rows) for rows in rows_per_student], [2_501, 2_500])
         self.assertEqual(set(pd.concat(rows_per_student)), {2})
 
+    def test_each_batch_shows_the_order_of_day_and_month(self) -> None:
+        days = ["02/28/2025"] * 1_000 + ["03/01/2025"] * 5_000
+        table = AnswerTable(pd.DataFrame({"who": range(6_000), "what": "a", "right": 1, "when": days}), COLUMNS)
+        self.assertEqual(["02/28/2025" in text for text in table.batches()], [True, True])
+
     def test_predictions_get_the_callers_ids_in_order_of_time(self) -> None:
         times = ["2026-01-03", "2026-01-02", "2026-01-01"]
         table = AnswerTable(pd.DataFrame({"who": [7.0, 8.0, 9.0], "what": "a", "right": 1, "when": times}), COLUMNS)
