@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"cohort/coordinator/stagekind"
@@ -206,4 +207,19 @@ func (v *View) WorkerHistory(w *Watch, s *wire.Stage) wire.WorkerHistory {
 		return wire.WorkerHistory{}
 	}
 	return *record.History
+}
+
+// LastWorkers returns the latest worker of each task that runs for a stage, or that has left it since its last reported step.
+func (v *View) LastWorkers(s *wire.Stage) []string {
+	byTask := map[string]string{}
+	h := v.WorkerHistory(nil, s)
+	for _, worker := range h.Workers {
+		if worker.LeaveIndex > h.Round {
+			byTask[worker.Task] = worker.Node
+		}
+	}
+	for task := range v.RunningTasks(s.Job, s.Name) {
+		byTask[task.ID] = task.Node
+	}
+	return slices.Sorted(maps.Values(byTask))
 }

@@ -39,13 +39,8 @@ func shortTeam(v *state.View, s *wire.Stage, last team, now int64) team {
 	if last.patientUntil != 0 {
 		t.patientUntil = min(last.patientUntil, t.patientUntil) // the clock may have been set back
 	}
-	if t.workers == nil { // a new leader does not know which workers the stage has lost
-		t.workers = workersOf(v, s)
-		for _, n := range v.NodesFor(nil, s) {
-			if !n.Usable() {
-				t.workers = append(t.workers, n.ID)
-			}
-		}
+	if t.workers == nil { // a new leader has not seen the stage with its minimum
+		t.workers = v.LastWorkers(s)
 	}
 
 	remaining := 0
