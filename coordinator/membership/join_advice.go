@@ -19,24 +19,26 @@ func (n *Node) explainWait(ctx context.Context, err error) {
 	switch {
 	case ctx.Err() != nil:
 	case former != "":
-		n.warnOnce(former, "this coordinator cannot join, because the cluster lists another coordinator at its address",
-			"member", former, "address", n.RaftAddr,
-			"help", fmt.Sprintf("if this machine replaces %s, run \"cohort node remove %[1]s\"; otherwise start %[1]s at its new address", former))
+		if n.isNewWarning(former) {
+			help := fmt.Sprintf(`if this machine replaces %s, run "cohort node remove %[1]s"; otherwise start %[1]s at its new address`, former)
+			n.Log.Warn("this coordinator cannot join, because the cluster lists another coordinator at its address",
+				"member", former, "address", n.RaftAddr, "help", help)
+		}
 	case n.warned != "":
 	case len(members) > 0 || hasCertificate:
-		n.warnOnce("not admitted", "the cluster has not admitted this coordinator yet: run \"cohort doctor\"", "error", err)
+		n.warned = "not admitted"
+		n.Log.Warn("the cluster has not admitted this coordinator yet: run \"cohort doctor\"", "error", err)
 	default:
 		n.warned = "no cluster"
 		WarnNobodyBootstraps(n.Log, n.Contacts)
 	}
 }
 
-// warnOnce logs a warning, unless the previous warning had the same subject.
-func (n *Node) warnOnce(subject, message string, args ...any) {
-	if subject != n.warned {
-		n.warned = subject
-		n.Log.Warn(message, args...)
-	}
+// isNewWarning records the subject of a warning, and reports whether the previous warning had another subject.
+func (n *Node) isNewWarning(subject string) bool {
+	isNew := subject != n.warned
+	n.warned = subject
+	return isNew
 }
 
 // fetchMembers returns the members of the first cluster that a contact belongs to, or nil.

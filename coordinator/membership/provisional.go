@@ -65,8 +65,8 @@ func (n *Node) isListedBy(ctx context.Context, addr string) bool {
 	if err != nil {
 		return false
 	}
-	if former := n.findPredecessor(all); former != "" {
-		n.warnOnce(former, "this coordinator has bootstrapped a separate cluster at the address of a member of an older cluster",
+	if former := n.findPredecessor(all); former != "" && n.isNewWarning(former) {
+		n.Log.Warn("this coordinator has bootstrapped a separate cluster at the address of a member of an older cluster",
 			"member", former, "help", fmt.Sprintf("to replace that member, run \"cohort node remove %s\" in the older cluster, "+
 				"and start this coordinator with join and a new data_dir; keep the old directory", former))
 	}

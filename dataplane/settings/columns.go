@@ -115,7 +115,9 @@ func DefaultColumns() Columns {
 const FirstRecord = "$first"
 
 // HasRevisions reports whether a newer record of an answer replaces the older records completely.
-func (c Columns) HasRevisions() bool { return c.ID != "" && c.Updated != "" && c.Updated != FirstRecord }
+func (c Columns) HasRevisions() bool {
+	return c.ID != "" && c.Updated != "" && c.Updated != FirstRecord
+}
 
 // TransactionColumns returns the columns of DataShop's transaction export. All attempts at one step of a problem get
 // the same answer ID, and only the first attempt is kept.
