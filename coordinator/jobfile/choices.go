@@ -35,7 +35,7 @@ func (s Spec) ImpliedDefaults() Spec {
 		omitted := s
 		if s.scalesWithLog() {
 			omitted.Open = s.openKeys()
-			omitted.Train = s.Train.ForLogSize(0)
+			omitted.Train = s.Train.ForLogSize(0, 0)
 		}
 		omitted.DefaultEpochs = s.omitsEpochs()
 		*r.field(&omitted) = ""

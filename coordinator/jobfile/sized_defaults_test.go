@@ -16,7 +16,7 @@ type sizedValues struct {
 }
 
 func sizedValuesOf(s jobfile.Spec, answers int64) sizedValues {
-	t := s.Train.ForLogSize(answers)
+	t := s.Train.ForLogSize(answers, jobfile.LargeLogSequences)
 	return sizedValues{t.Batch, t.LR, t.Patience}
 }
 
@@ -126,5 +126,16 @@ func TestWithEarlierRules_AddsNoBatchScalingToDKT(t *testing.T) {
 	t.Parallel()
 	if got := parseDKTFile(t, "").WithEarlierRules().Train.BatchScaling; got != "" {
 		t.Errorf("train.batch_scaling = %q, want none", got)
+	}
+}
+
+func TestForLogSize_KeepsTheSmallBatchForFewSequences(t *testing.T) {
+	t.Parallel()
+	open := parseDKTFile(t, "").WithCurrentRules().Train
+	for sequences, want := range map[int]sizedValues{12_799: {64, 0.001, 3}, 12_800: {256, 0.004, 3}} {
+		train := open.ForLogSize(2_000_000, sequences)
+		if got := (sizedValues{train.Batch, train.LR, train.Patience}); got != want {
+			t.Errorf("%d sequences get %+v, want %+v", sequences, got, want)
+		}
 	}
 }

@@ -114,6 +114,7 @@ func TestFindChangedSettings_IgnoresDKTDefaultsOfAnotherLogSize(t *testing.T) {
 	}{
 		"a small log":            {production: settings(large, 64, 0.001, 10), candidate: open},
 		"a large log":            {production: settings(large, 256, 0.004, 3), candidate: open},
+		"few long sequences":     {production: settings(large, 64, 0.001, 3), candidate: open},
 		"an earlier release":     {production: settings("", 64, 0.001, 10), candidate: open},
 		"a rate that is removed": {production: settings(auto, 64, 0.02, 10), candidate: open, want: []string{"train.lr"}},
 		"a rate that is edited": {

@@ -71,7 +71,7 @@ func measureSpeed(ctx context.Context, s jobfile.Spec) (float64, error) {
 // estimateSeconds estimates a pipeline's run time from the number of log rows and the speed in answers per second.
 func estimateSeconds(s jobfile.Spec, rows, speed float64) float64 {
 	if s.Model.Describe().SizedDefaults {
-		s.Train = s.WithCurrentRules().Train.ForLogSize(int64(rows * trainingShare))
+		s.Train = s.WithCurrentRules().Train.ForLogSize(int64(rows*trainingShare), 0) // the estimate needs only the patience
 	}
 	epochs := s.Train.Epochs
 	if s.Train.Patience > 0 {

@@ -31,7 +31,7 @@ func TestSubmit_SizesDKTOnlyInNewJobsAfterTheUpgrade(t *testing.T) {
 				t.Fatal(err)
 			}
 			for job, spec := range map[string]jobfile.Spec{"the job": s.Spec, "its stored file, submitted again,": again.Spec} {
-				if got := spec.Train.ForLogSize(jobfile.LargeLog).Batch; got != c.wantBatch {
+				if got := spec.Train.ForLogSize(jobfile.LargeLog, jobfile.LargeLogSequences).Batch; got != c.wantBatch {
 					t.Errorf("%s has the batch size %d on a large log, want %d", job, got, c.wantBatch)
 				}
 			}
