@@ -61,9 +61,10 @@ test('pointing at a curve names its run and value', async () => {
 })
 
 test('a run gets a star, a name and a note, which the command line has too', async () => {
-  await page.getByRole('button', { name: `Star ${nickname(0)}` }).press('Enter')
-  await page.getByRole('button', { name: `Star ${nickname(0)}`, pressed: true }).waitFor()
-  await page.getByRole('button', { name: `Note on ${nickname(0)}` }).click()
+  const best = rows().first() // another run may have the same generated nickname
+  await best.getByRole('button', { name: `Star ${nickname(0)}` }).press('Enter')
+  await best.getByRole('button', { name: `Star ${nickname(0)}`, pressed: true }).waitFor()
+  await best.getByRole('button', { name: `Note on ${nickname(0)}` }).click()
   await page.getByRole('dialog').getByLabel('Nickname').fill('the winner')
   await page.getByRole('dialog').getByLabel('Note').fill('for the spring term')
   await page.keyboard.press('Enter')
@@ -73,7 +74,7 @@ test('a run gets a star, a name and a note, which the command line has too', asy
   await rows().first().getByText('for the spring term').waitFor()
   expect(cluster.run('job', 'status', 'winner')).toMatch(/note: for the spring term\n\* winner, submitted/)
 
-  cluster.run('job', 'note', nickname(-1), 'too slow')
+  cluster.run('job', 'note', ranked.at(-1)?.id ?? '', 'too slow')
   await rows().last().getByText('too slow').waitFor()
   await page.goto(`${cluster.url}/#/jobs`)
   await page.getByLabel('Starred').check()
