@@ -82,3 +82,12 @@ func prepareStores(c Config) (stores, error) {
 	}
 	return s, nil
 }
+
+// bootstrapCluster writes a new cluster's configuration, and then its first term. The library uses the opposite order. A crash between
+// its writes would leave a term without a log, which looks like a member that waits for its cluster (see Reset).
+func (s stores) bootstrapCluster(conf *raft.Config, transport raft.Transport, peers []Peer) error {
+	if err := raft.BootstrapCluster(conf, s.logs, raft.NewInmemStore(), s.snapshots, transport, votersOf(peers)); err != nil {
+		return err
+	}
+	return s.stable.SetUint64([]byte(keyTerm), 1)
+}
