@@ -3,7 +3,9 @@
 package kubernetes_test
 
 import (
+	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -62,6 +64,7 @@ func (r *release) installPrevious() {
 	if _, err := os.Stat(previous); err != nil {
 		r.t.Skip("the previous chart is not in the repository's history (a shallow clone?)")
 	}
+	r.waitUntilNamesExpire()
 	// That release's coordinators crash until their names resolve, so "helm install --wait" can fail.
 	r.run("helm install cohort %s/cli/package/helm --namespace %s --create-namespace --set image.tag=previous", previous, r.namespace)
 	r.kubectl("rollout status statefulset cohort-coordinator --timeout 5m")
@@ -72,6 +75,21 @@ func (r *release) installPrevious() {
 	old.env = append(slices.Clone(old.env), "COHORT_ADDR=http://"+r.address(), "PATH="+previous+":"+os.Getenv("PATH"))
 	r.run("sed /^course:/d %s/pipeline.yaml > pipeline.yaml", testdata) // that release has no courses
 	(&release{shell: &old, namespace: r.namespace}).deployCopiedPipeline()
+}
+
+// waitUntilNamesExpire waits until the DNS cache has no coordinators of an earlier test in this namespace. A coordinator of the
+// previous chart would advertise the cached address of its name for good.
+func (r *release) waitUntilNamesExpire() {
+	r.t.Helper()
+	waitUntil(r.t, "the coordinators' names no longer resolve", func() error {
+		for k := range 3 {
+			name := fmt.Sprintf("cohort-coordinator-%d.cohort-coordinator.%s.svc.cluster.local", k, r.namespace)
+			if addresses, err := net.DefaultResolver.LookupHost(r.t.Context(), name); err == nil {
+				return fmt.Errorf("%s resolves to %v", name, addresses)
+			}
+		}
+		return nil
+	})
 }
 
 // checkUnchangedValuesFail checks that the new chart rejects an upgrade that does not choose an auth.mode.
