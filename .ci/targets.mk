@@ -57,27 +57,27 @@ benchcmp: # compare two results: make benchcmp OLD=bin/a.txt NEW=bin/b.txt
 
 # The libraries to compare with: Debian's oneDNN, and the newest PyTorch from PyPI unless TORCH=torch==2.16.0 pins it.
 TORCH ?= torch
-PEERS = python3-venv libdnnl-dev g++
+PEERS = libdnnl-dev g++
 VENV  = bin/peers
 DUCKDB ?= duckdb
 
 bench-peers: build # compare training with PyTorch and oneDNN, and the import with DuckDB; installs them (Debian, root; 6 GB in bin)
 	@dpkg -s $(PEERS) > /dev/null 2>&1 || apt-get install -y --no-install-recommends $(PEERS)
 	g++ -O3 -march=native -fopenmp -std=c++17 -o bench/peers/onednn bench/peers/onednn.cpp -ldnnl
-	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
+	@test -x $(VENV)/bin/pip || python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
 	bin/cohort bench peers --python $(VENV)/bin/python --count $(COUNT) $(LOG)
 	@$(MAKE) --no-print-directory bench-peers-rekt BUILD=
 	@$(MAKE) --no-print-directory bench-duckdb BUILD=
 
 bench-peers-rekt: $(BUILD) # compare only rekt's training with PyTorch, which it installs; needs no oneDNN, g++ or root
-	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
+	@test -x $(VENV)/bin/pip || python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
 	bin/cohort bench peers --kind rekt --python $(VENV)/bin/python --count $(COUNT)
 
 # FLAGS takes the flags of `cohort bench job`, such as "--students 17000" or "--compare FILE".
 bench-duckdb: $(BUILD) # time a whole job and compare its import with the newest DuckDB, which it installs; needs no PyTorch
-	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
+	@test -x $(VENV)/bin/pip || python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(DUCKDB)
 	bin/cohort bench job --duckdb-python $(VENV)/bin/python --count $(COUNT) $(if $(EVENTS),--events $(EVENTS)) $(FLAGS)
 

@@ -13,14 +13,14 @@ def nullable(values):
     return [None if k % 7 == 3 else v for k, v in enumerate(values)]
 
 
-start = datetime.datetime(2026, 11, 1, tzinfo=datetime.timezone.utc)
+start = datetime.datetime(2026, 11, 1, tzinfo=datetime.UTC)
 table = pa.table({
     "required": pa.array([k * k for k in rows], pa.int64()),
     "int32": pa.array(nullable(k * 7919 % 2003 - 1000 for k in rows), pa.int32()),
     "int64": pa.array(nullable((k - 250) * 1234567890123 for k in rows), pa.int64()),
     "double": pa.array(nullable(k / 4 for k in rows), pa.float64()),
     "float": pa.array(nullable(k / 4 for k in rows), pa.float32()),
-    "text": pa.array(nullable("student/%06d" % (k * 31 % 97) for k in rows), pa.string()),
+    "text": pa.array(nullable(f"student/{k * 31 % 97:06d}" for k in rows), pa.string()),
     "bool": pa.array(nullable(k % 3 == 0 for k in rows), pa.bool_()),
     "time": pa.array(nullable(start + datetime.timedelta(seconds=k, microseconds=k + 1) for k in rows), pa.timestamp("us", "UTC")),
 }, schema=pa.schema([
