@@ -7,8 +7,6 @@ CLIENT is the directory cli/python/src of a release. The releases take turns, an
 The script needs Linux, pandas and PyYAML.
 """
 
-from __future__ import annotations
-
 import argparse
 import importlib
 import json

@@ -1,7 +1,5 @@
 """Runs the examples of a manual page in the current directory, using the installed client."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

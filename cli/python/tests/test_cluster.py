@@ -1,7 +1,5 @@
 """Tests the client against a real cluster, which is started from COHORT_BINARY."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import os
@@ -15,7 +13,7 @@ import unittest
 from base64 import b64decode
 from collections.abc import Callable
 from contextlib import redirect_stderr
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from io import StringIO
 from pathlib import Path
 from typing import Any
@@ -101,7 +99,7 @@ class ClusterTest(unittest.TestCase):
 
     def test_answers_move_where_a_student_stands(self) -> None:
         client = self.model.client
-        first = client.answer("ada", "1", True, item="p1", time=datetime(2026, 1, 2, tzinfo=timezone.utc), id="a-1")
+        first = client.answer("ada", "1", True, item="p1", time=datetime(2026, 1, 2, tzinfo=UTC), id="a-1")
         again = client.answer("ada", "1", True, item="p1", id="a-1")
         self.assertEqual(first["p"], again["p"])
         rows = pd.DataFrame({"skill": ["1", "2"], "correct": [False, False], "item": [None, float("nan")]})

@@ -1,15 +1,13 @@
 """Splits by time and metrics by group, with a real cluster."""
 
-from __future__ import annotations
-
 import unittest
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import pandas as pd
 
 import cohort
 
-START = datetime(2026, 1, 1, 9, tzinfo=timezone.utc)
+START = datetime(2026, 1, 1, 9, tzinfo=UTC)
 QUICK = {"train": {"epochs": 1}}
 
 

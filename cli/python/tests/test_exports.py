@@ -1,7 +1,5 @@
 """Exports of answers and features, and their guide, with a real cluster."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Tests the conversion of DataFrames to requests and from responses."""
 
-from __future__ import annotations
-
 import unittest
 
 import pandas as pd

@@ -1,7 +1,5 @@
 """Tests the preparation of job files for submission."""
 
-from __future__ import annotations
-
 import tempfile
 import unittest
 from pathlib import Path

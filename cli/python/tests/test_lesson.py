@@ -1,10 +1,8 @@
 """The lesson loop of the guide to the student API, with a real cluster."""
 
-from __future__ import annotations
-
 import re
 import unittest
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -51,7 +49,7 @@ class LessonTest(unittest.TestCase):
                 "id": f"{k}-{n}",
                 "skill": SKILL.format(k),
                 "correct": True,
-                "time": datetime.now(timezone.utc) + timedelta(days=-k, seconds=n),
+                "time": datetime.now(UTC) + timedelta(days=-k, seconds=n),
             }
             for k in range(count, 0, -1)
             for n in range(3)

@@ -1,7 +1,5 @@
 """mask_ids and "cohort student mask", compared with each other and with an import."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

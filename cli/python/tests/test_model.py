@@ -1,7 +1,5 @@
 """Tests that a Model predicts only with its own version."""
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

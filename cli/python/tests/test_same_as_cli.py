@@ -1,7 +1,5 @@
 """Tests that a job file gives the same job and the same messages in the CLI and in Python."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import tempfile

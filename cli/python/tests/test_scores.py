@@ -1,10 +1,8 @@
 """Batch scoring, with a real cluster."""
 
-from __future__ import annotations
-
 import tempfile
 import unittest
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 
 import pandas as pd
@@ -84,7 +82,7 @@ class ScoreTest(unittest.TestCase):
     def test_exports_equal_the_frame_and_ignore_later_answers(self) -> None:
         at, zone = date(2026, 1, 3), "Europe/Berlin"
         scores = self.model.score(self.answers, at=at, zone=zone, progress=False)
-        self.assertEqual(set(scores["at"]), {datetime(2026, 1, 2, 23, tzinfo=timezone.utc)})
+        self.assertEqual(set(scores["at"]), {datetime(2026, 1, 2, 23, tzinfo=UTC)})
         self.assertTrue((scores["last_time"] < scores["at"]).all())
         dataset = "dataset:" + self.model.client.job(self.model.job)["result"]["dataset"]["id"]
         for name, read in (("s.parquet", pd.read_parquet), ("s.csv", pd.read_csv)):
@@ -93,7 +91,7 @@ class ScoreTest(unittest.TestCase):
             pd.testing.assert_frame_equal(read(path)[columns], scores[columns])
 
     def test_recorded_attempts_are_scored(self) -> None:
-        self.model.client.answer("zoe", "a", True, time=datetime(2026, 2, 1, tzinfo=timezone.utc), model="scored")
+        self.model.client.answer("zoe", "a", True, time=datetime(2026, 2, 1, tzinfo=UTC), model="scored")
         at = date.today() + timedelta(days=30)
         want = self.model.client.student("zoe", at=at, model="scored")["p"]["a"]
         scores = self.model.score("attempts", at=at, progress=False).set_index("student")

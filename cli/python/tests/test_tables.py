@@ -1,10 +1,8 @@
 """Tables of other libraries, and predictions from the table that a model was trained on."""
 
-from __future__ import annotations
-
 import io
 import unittest
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from importlib import import_module
 from typing import Any
 
@@ -23,7 +21,7 @@ QUICK = {"train": {"epochs": 1}}
 
 def tidy_answers() -> pd.DataFrame:
     """Return one row per answer. Every third answer has two skills."""
-    start = datetime(2026, 1, 1, 9, tzinfo=timezone.utc)
+    start = datetime(2026, 1, 1, 9, tzinfo=UTC)
     return pd.DataFrame(
         {
             "who": f"s{k}",
@@ -43,7 +41,7 @@ class TablesTest(unittest.TestCase):
         columns: dict[str, list[Any]] = {
             "long": [2**60 + 1, None], "text": ["a", None], "flag": [True, None], "number": [0.5, None],
             "skills": [["a", "b"], None], "day": [date(2026, 1, 2), None], "spent": [timedelta(seconds=3), None],
-            "local": [datetime(2026, 1, 2, 3), None], "utc": [datetime(2026, 1, 2, 3, tzinfo=timezone.utc), None],
+            "local": [datetime(2026, 1, 2, 3), None], "utc": [datetime(2026, 1, 2, 3, tzinfo=UTC), None],
         }  # fmt: skip
         want = pack_frame(pd.DataFrame(columns | {"long": pd.array(columns["long"], dtype="Int64")})).read()
         arrow = pa.table(columns)

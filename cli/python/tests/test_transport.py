@@ -1,7 +1,5 @@
 """Tests requests to coordinators that are down, have no leader, or reject the request."""
 
-from __future__ import annotations
-
 import gzip
 import http.client
 import inspect

@@ -1,13 +1,11 @@
 """Tests that all methods read NumPy and pandas values as training does, and that clients can be pickled."""
 
-from __future__ import annotations
-
 import asyncio
 import multiprocessing
 import os
 import pickle
 import unittest
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from decimal import Decimal
 from importlib import import_module
 from typing import Any
@@ -47,7 +45,7 @@ class ValuesTest(unittest.TestCase):
                 as_bool(value, "correct")
 
     def test_equal_times_are_one_moment(self) -> None:
-        want = int(datetime(2025, 7, 1, tzinfo=timezone.utc).timestamp()) * 10**6
+        want = int(datetime(2025, 7, 1, tzinfo=UTC).timestamp()) * 10**6
         local = pd.Timestamp("2025-07-01 02:00", tz="Europe/Berlin")
         for value in (local, str(local), date(2025, 7, 1), np.datetime64("2025-07-01", "ns"), "2025-07-01T00:00:00Z"):
             self.assertEqual(as_microseconds(value), want, repr(value))

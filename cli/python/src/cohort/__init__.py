@@ -1,7 +1,5 @@
 """Train, evaluate and serve knowledge-tracing models, which predict whether a student will answer correctly."""
 
-from __future__ import annotations
-
 from cohort.aio import AsyncClient
 from cohort.client import Client
 from cohort.errors import Conflict, Denied, Error, InvalidRequest, JobFailed, NotFound, Overloaded, Unavailable

@@ -1,7 +1,5 @@
 """Restates the cluster's advice on job file keys as arguments of Client.train."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The asyncio client."""
 
-from __future__ import annotations
-
 import asyncio
 import contextvars
 import functools
@@ -9,24 +7,21 @@ import os
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from typing import Any, Concatenate
 
 from cohort.client import Client
 from cohort.transport import abandoned
 
-_P = ParamSpec("_P")
-_R = TypeVar("_R")
-
 _THREADS = 32  # the maximum number of concurrent requests
 
 
-def _awaitable(
-    method: Callable[Concatenate[Client, _P], _R],
-) -> Callable[Concatenate[AsyncClient, _P], Coroutine[Any, Any, _R]]:
+def _awaitable[**P, R](
+    method: Callable[Concatenate[Client, P], R],
+) -> Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any, R]]:
     """Wrap a client method so that it runs in a thread. The call stops soon after its task is cancelled."""
 
     @functools.wraps(method)
-    async def call(self: AsyncClient, /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
+    async def call(self: AsyncClient, /, *args: P.args, **kwargs: P.kwargs) -> R:
         cancelled = threading.Event()
         context = contextvars.copy_context()
         context.run(abandoned.set, cancelled)

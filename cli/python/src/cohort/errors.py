@@ -1,7 +1,5 @@
 """Exceptions. If the cluster returned an error message, the exception contains that message."""
 
-from __future__ import annotations
-
 
 class Error(Exception):
     """The base class for cluster and connection errors."""

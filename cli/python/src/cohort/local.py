@@ -1,7 +1,5 @@
 """A local cluster that is owned by this process."""
 
-from __future__ import annotations
-
 import atexit
 import functools
 import json
@@ -12,15 +10,12 @@ import sys
 import threading
 from collections.abc import Callable
 from tempfile import TemporaryFile
-from typing import Concatenate, ParamSpec, TypeVar
+from typing import Concatenate
 
 from cohort.client import Client
 from cohort.errors import Unavailable
 from cohort.settings import find_address
 from cohort.transport import Transport
-
-_P = ParamSpec("_P")
-_R = TypeVar("_R")
 
 _lock = threading.Lock()
 _running: tuple[subprocess.Popen[bytes], Client] | None = None  # the cluster of this process
@@ -51,11 +46,11 @@ def start(*, keep: bool = False, data_dir: str = "cohort-data") -> Client:
         return _running[1]
 
 
-def use_default(method: Callable[Concatenate[Client, _P], _R]) -> Callable[_P, _R]:
+def use_default[**P, R](method: Callable[Concatenate[Client, P], R]) -> Callable[P, R]:
     """Wrap a client method as a function that uses the cluster at COHORT_ADDR, or else a local cluster."""
 
     @functools.wraps(method)
-    def call(*args: _P.args, **kwargs: _P.kwargs) -> _R:
+    def call(*args: P.args, **kwargs: P.kwargs) -> R:
         return method(Client() if find_address() else start(), *args, **kwargs)
 
     return call

@@ -1,7 +1,5 @@
 """Masking student IDs as the cluster does."""
 
-from __future__ import annotations
-
 import hmac
 import os
 import re

@@ -1,7 +1,5 @@
 """Normalizes names and IDs as an import does. The Go package dataplane/table/value defines these rules."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -1,7 +1,5 @@
 """Reads the outcome of a recorded answer as an import does. The Go package dataplane/table defines these rules."""
 
-from __future__ import annotations
-
 import re
 
 from cohort.names import normalize_name
@@ -28,6 +26,6 @@ def _read_credit(text: str) -> bool | None:
     points, is_score, maximum = text.replace(",", ".").partition("/")
     try:
         credit = float(points.removesuffix("%")) / float(maximum if is_score else 1)
-    except (ValueError, ZeroDivisionError):
+    except ValueError, ZeroDivisionError:
         return None
     return {0.0: False, 1.0: True}.get(credit / 100 if points.endswith("%") else credit)

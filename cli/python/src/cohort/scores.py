@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from contextlib import suppress
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from os import PathLike, fspath
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -129,14 +129,14 @@ class Scores(Jobs, Models):
 def _moment(at: date | str | None, zone: str | None) -> str:
     """Return the value of score.at. As in the students' API, today's date means now."""
     try:
-        local = ZoneInfo(zone) if zone else timezone.utc
-    except (ZoneInfoNotFoundError, ValueError):
+        local = ZoneInfo(zone) if zone else UTC
+    except ZoneInfoNotFoundError, ValueError:
         raise ValueError(f"zone={zone!r} is not a time zone such as Europe/Berlin") from None
     at, text = plain(at), as_date_text(at)
     if text is None or text == datetime.now(local).date().isoformat():
         return "run"
     try:
-        moment = at if isinstance(at, datetime) else datetime.fromisoformat(text.replace("Z", "+00:00"))
+        moment = at if isinstance(at, datetime) else datetime.fromisoformat(text)
     except ValueError:
         raise ValueError(f"at={at!r} is not a date such as 2027-06-14 or a time such as 2027-06-14T08:00:00Z") from None
     return (moment if moment.tzinfo else moment.replace(tzinfo=local)).isoformat()

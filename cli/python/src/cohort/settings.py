@@ -1,7 +1,5 @@
 """Settings that the client shares with the command line."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

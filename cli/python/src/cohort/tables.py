@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from importlib import import_module
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, Protocol
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -16,7 +16,7 @@ class ArrowStream(Protocol):
         """Export the table."""
 
 
-Table: TypeAlias = "DataFrame | ArrowStream"
+type Table = DataFrame | ArrowStream
 
 
 def to_pandas(data: Table) -> DataFrame:

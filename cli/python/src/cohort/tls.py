@@ -1,7 +1,5 @@
 """TLS certificate verification."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import hmac
@@ -78,7 +76,7 @@ def _proven_authority(connection: http.client.HTTPConnection, prefix: str, token
         said = json.loads(text)
         authority: str = said["authority"]
         is_valid = hmac.compare_digest(said["proof"], _sign(token, "cohort discovery proof", authority + "\n" + nonce))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         return None
     return authority if is_valid and "\n" not in authority else None
 
@@ -129,9 +127,4 @@ def _sent_certificates(host: str, port: int, timeout: float) -> list[bytes]:
         socket.create_connection((host, port), timeout) as plain,
         _unverified_context().wrap_socket(plain, server_hostname=host) as s,
     ):
-        if hasattr(s, "get_unverified_chain"):  # since Python 3.13
-            return [bytes(c) for c in s.get_unverified_chain()]
-        inner: Any = getattr(s, "_sslobj", None)
-        if not hasattr(inner, "get_unverified_chain"):
-            raise Unavailable("this Python version cannot fetch the cluster's CA certificate: pass its path as ca")
-        return [ssl.PEM_cert_to_DER_cert(c.public_bytes()) for c in inner.get_unverified_chain()]
+        return s.get_unverified_chain()

@@ -1,10 +1,8 @@
 """Types of the API responses, which the client returns unchanged. The API reference lists all fields."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from datetime import datetime
-from typing import Any, Literal, TypedDict
+from typing import Any, Literal, NotRequired, TypedDict
 
 # Why a skill or a question is recommended.
 Purpose = Literal["start", "practice", "extra", "stuck", "prerequisite", "refresh", "review", "target"]
@@ -32,15 +30,12 @@ class ServedModel(TypedDict):
     version: int
 
 
-class _OptionalAdvice(TypedDict, total=False):
-    purpose: Purpose
-
-
-class Advice(_OptionalAdvice):
+class Advice(TypedDict):
     """The skill to practise next, and the probability of a correct answer."""
 
     skill: str
     p: float
+    purpose: NotRequired[Purpose]
 
 
 class Mastery(TypedDict, total=False):
@@ -198,17 +193,14 @@ class Job(TypedDict, total=False):
     result: dict[str, Any]
 
 
-class _OptionalModel(TypedDict, total=False):
-    deleted_versions: int  # how many of the versions no longer exist
-
-
-class RegisteredModel(_OptionalModel):
+class RegisteredModel(TypedDict):
     """A registered model. production is 0 if no version is in production."""
 
     name: str
     versions: int
     production: int
     staging: int
+    deleted_versions: NotRequired[int]  # how many of the versions no longer exist
 
 
 class LiveReport(TypedDict, total=False):

@@ -1,10 +1,8 @@
 """Reads the values that callers pass, including NumPy, pandas and Arrow scalars, as training reads a DataFrame."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 from typing import Any
 from uuid import UUID
@@ -12,7 +10,7 @@ from uuid import UUID
 from cohort.names import find_lost_digits, normalize_id
 from cohort.outcomes import read_outcome
 
-_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 def plain(value: Any) -> Any:
@@ -106,10 +104,10 @@ def as_microseconds(value: object) -> int:
         raise TypeError(f"time is {value!r}: pass a datetime, or Unix microseconds as time_us")
     if not isinstance(moment, datetime):
         try:
-            moment = datetime.fromisoformat(str(moment).strip().replace("Z", "+00:00"))
+            moment = datetime.fromisoformat(str(moment).strip())
         except ValueError:
             raise ValueError(f"time is {value!r}: pass a datetime, or text such as 2027-06-14T08:00:00Z") from None
-    aware: datetime = moment if moment.tzinfo else moment.replace(tzinfo=timezone.utc)
+    aware: datetime = moment if moment.tzinfo else moment.replace(tzinfo=UTC)
     return (aware - _EPOCH) // timedelta(microseconds=1)
 
 
