@@ -9,7 +9,7 @@ export default defineConfig({
     modulePreload: false,
     assetsInlineLimit: 0,
     license: { fileName: 'assets/licenses.md' },
-    rollupOptions: {
+    rolldownOptions: {
       output: {
         entryFileNames: 'assets/page.js',
         chunkFileNames: 'assets/[name].js',
