@@ -20,7 +20,8 @@ def distribution(p):
 def run(line):
     job = json.loads(line)
     space = {p["Name"]: distribution(p) for p in job["Space"]}
-    sampler = optuna.samplers.TPESampler(seed=job["Seed"], n_startup_trials=job["Startup"])
+    # cohort implements the independent TPE. Optuna 5 defaults to the multivariate TPE, which is another algorithm.
+    sampler = optuna.samplers.TPESampler(seed=job["Seed"], n_startup_trials=job["Startup"], multivariate=False)
     study = optuna.create_study(direction="maximize", sampler=sampler)
     for _ in range(job["Trials"]):
         trial = study.ask()
