@@ -5,7 +5,7 @@
 ## Generated files
 
 WEB = npm --prefix coordinator/api/webui
-web: # rebuild the web UI's committed dist directory; needs Node.js 20 or newer
+web: # rebuild the web UI's committed dist directory; needs Node.js 26 or newer
 	$(WEB) ci --no-audit --no-fund
 	$(WEB) run build
 
@@ -63,7 +63,7 @@ DUCKDB ?= duckdb
 
 bench-peers: build # compare training with PyTorch and oneDNN, and the import with DuckDB; installs them (Debian, root; 6 GB in bin)
 	@dpkg -s $(PEERS) > /dev/null 2>&1 || apt-get install -y --no-install-recommends $(PEERS)
-	g++ -O3 -march=native -fopenmp -std=c++17 -o bench/peers/onednn bench/peers/onednn.cpp -ldnnl
+	g++ -O3 -march=native -fopenmp -std=c++23 -o bench/peers/onednn bench/peers/onednn.cpp -ldnnl
 	@test -x $(VENV)/bin/pip || python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
 	bin/cohort bench peers --python $(VENV)/bin/python --count $(COUNT) $(LOG)

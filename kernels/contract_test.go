@@ -192,7 +192,7 @@ func TestFusedIn_FindsFMAInstructions(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": "module probe\n\ngo 1.26\n",
+		"go.mod": "module probe\n\ngo 1.27\n",
 		"probe.go": `package probe
 
 type T struct{}

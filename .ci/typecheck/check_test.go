@@ -19,7 +19,7 @@ func TestCheckPackages_UsesTheTargetPlatform(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			enterModule(t, map[string]string{
-				"go.mod": "module example\n\ngo 1.26\n",
+				"go.mod": "module example\n\ngo 1.27\n",
 				"doc.go": "package example\n",
 				c.file:   "package example\n\nimport \"syscall\"\n\nfunc F() { " + c.statement + " }\n",
 			})

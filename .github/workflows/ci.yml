@@ -19,25 +19,29 @@ jobs:
     timeout-minutes: 90
     # The suites install Debian packages, and create network namespaces and mounts.
     container:
-      image: golang:1.26-bookworm
+      image: python:3.14-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the compatibility and upgrade tests build earlier commits
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.27"
+          check-latest: true
+          cache: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: |
             ~/.cache/go-build
             ~/.cache/cohort
-            /go/pkg/mod
+            ~/go/pkg/mod
           key: ci-${{ hashFiles('**/go.sum', '.ci/tools.sum') }}
           restore-keys: ci-
       - run: git config --global --add safe.directory '*'
-      - run: .ci/apt-install pip3=python3-pip # the suite gpu downloads CUDA's headers with pip
       - run: bash .ci/run
 
   macos:
@@ -48,7 +52,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
       - run: make run
       - run: make install PREFIX=~/.local
       - run: ~/.local/bin/cohort version

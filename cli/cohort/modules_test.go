@@ -63,6 +63,7 @@ var linkedModules = map[string]string{
 	"github.com/nats-io/nats.go":                "client of the stream",
 	"github.com/nats-io/nkeys":                  "of NATS",
 	"github.com/nats-io/nuid":                   "of NATS",
+	"github.com/pandatix/go-abnf":               "of the metrics",
 	"github.com/pierrec/lz4/v4":                 "Parquet pages that are packed with LZ4",
 	"github.com/pkg/errors":                     "of gorgonia",
 	"github.com/prometheus/client_golang":       "metrics",

@@ -3,7 +3,7 @@ package wire
 import (
 	"bytes"
 	"encoding/json"
-	"reflect"
+	"encoding/json/jsontext"
 	"unicode/utf8"
 
 	"cohort/dataplane/format/jsonscan"
@@ -32,9 +32,13 @@ type AttemptRequest struct {
 // "12". A string is left unchanged.
 type SkillName string
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (n *SkillName) UnmarshalJSON(text []byte) error {
-	if len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' && !bytes.ContainsFunc(text[1:len(text)-1], needsDecoding) {
+// UnmarshalJSONFrom implements json.UnmarshalerFrom.
+func (n *SkillName) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	text, err := d.ReadValue()
+	if err != nil {
+		return err
+	}
+	if text.Kind() == '"' && !bytes.ContainsFunc(text[1:len(text)-1], needsDecoding) {
 		*n = SkillName(text[1 : len(text)-1])
 		return nil
 	}
@@ -44,7 +48,7 @@ func (n *SkillName) UnmarshalJSON(text []byte) error {
 	}
 	if json.Unmarshal(text, &number) != nil {
 		kind := map[byte]string{'[': "list", '{': "object", 't': "bool", 'f': "bool"}[text[0]]
-		return &json.UnmarshalTypeError{Value: kind, Type: reflect.TypeFor[string]()}
+		return jsonscan.NewTypeError[string](d, kind)
 	}
 	*n = SkillName(jsonscan.NumberName(number.String()))
 	return nil

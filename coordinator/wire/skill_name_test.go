@@ -18,7 +18,7 @@ func FuzzSkillName(f *testing.F) {
 		}
 		var got wire.SkillName
 		var want string
-		if err, fault := got.UnmarshalJSON(text), json.Unmarshal(text, &want); (err == nil) != (fault == nil) || string(got) != want {
+		if err, fault := json.Unmarshal(text, &got), json.Unmarshal(text, &want); (err == nil) != (fault == nil) || string(got) != want {
 			t.Errorf("%q: %q, %v; want %q, %v", text, got, err, want, fault)
 		}
 	})

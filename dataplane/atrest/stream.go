@@ -15,7 +15,7 @@ import (
 // byte is prepended to the plaintext.
 
 func dareConfig(derived []byte) sio.Config {
-	return sio.Config{MinVersion: sio.Version20, CipherSuites: []byte{sio.AES_256_GCM}, Key: derived}
+	return sio.Config{MinVersion: sio.Version20, CipherSuites: []byte{sio.AES_GCM}, Key: derived}
 }
 
 // NewWriter returns a writer that encrypts its input to w. The caller must close it, which does not close w.

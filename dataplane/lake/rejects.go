@@ -3,7 +3,6 @@ package lake
 import (
 	"bufio"
 	"cmp"
-	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +10,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/klauspost/compress/gzip" // the standard library's bytes depend on the version of Go
 
 	"cohort/dataplane"
 	"cohort/dataplane/phrase"

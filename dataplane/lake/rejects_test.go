@@ -66,7 +66,7 @@ func TestWriteRejects_RoundTripsInSortedOrder(t *testing.T) {
 	}
 	// If this hash changes, the output of the stages that write rejects has changed too. When you update the hash,
 	// increase the versions of those stages.
-	if want := "57a887af7814652f80a6c407ed4643a2e1e82b790fbf3c71c1d96bdfcfaf4ff2"; first != want {
+	if want := "cc36d1042128429b0720eec9e9dd405ddc1789483fa96c6145fabadd12fa63ed"; first != want {
 		t.Errorf("other bytes than before: %s, want %s", first, want)
 	}
 }

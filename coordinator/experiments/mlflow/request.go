@@ -3,6 +3,7 @@ package mlflow
 import (
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"cohort/coordinator/experiments/mlflow/tracking"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/format/jsonscan"
 )
 
 // request is a decoded MLflow call, together with the view of the state that it reads. One struct has the fields of all
@@ -100,10 +102,10 @@ func decodeBody(r *http.Request, into any) error {
 	}
 	var fields map[string]json.RawMessage
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && json.Unmarshal(text, &fields) == nil {
-		for name := range strings.SplitSeq(wrong.Field, ".") { // the field path may begin with names of embedded types
-			if value, ok := fields[name]; ok {
-				return service.Invalid("Invalid value %.200s for parameter '%s' supplied: expected %s in %s", value, name, describeType(wrong.Type), wrong.Field[strings.Index(wrong.Field, name):])
-			}
+		name, _, _ := strings.Cut(wrong.Field, ".")
+		if value, ok := fields[name]; ok {
+			return service.Invalid("Invalid value %.200s for parameter '%s' supplied: expected %s in %s",
+				value, name, describeType(wrong.Type), wrong.Field)
 		}
 	}
 	return service.Invalid("decode request: %v", err)
@@ -118,12 +120,16 @@ func describeType(t reflect.Type) string {
 // integer is an int64 that protobuf's JSON may encode as a string.
 type integer int64
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (n *integer) UnmarshalJSON(text []byte) error {
+// UnmarshalJSONFrom implements json.UnmarshalerFrom.
+func (n *integer) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	text, err := d.ReadValue()
+	if err != nil {
+		return err
+	}
 	digits := strings.TrimSuffix(strings.Trim(string(text), `"`), ".0")
 	parsed, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil && digits != "null" {
-		return &json.UnmarshalTypeError{Value: digits, Type: reflect.TypeFor[int64]()}
+		return jsonscan.NewTypeError[int64](d, digits)
 	}
 	*n = integer(parsed)
 	return nil

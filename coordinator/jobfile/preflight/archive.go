@@ -2,10 +2,11 @@ package preflight
 
 import (
 	"archive/zip"
-	"compress/flate"
 	"context"
 	"errors"
 	"io"
+
+	"github.com/klauspost/compress/flate" // the standard library's bytes depend on the version of Go
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/decode"

@@ -121,7 +121,7 @@ func TestParseNext_ErrorNamesInvalidField(t *testing.T) {
 		`{"skills":["1"],"target":"high"}`:                             "target is a string, but must be a number",
 		`{"skills":["1"],"mastered":-1}`:                               "mastered is -1",
 		`{"items":[{"item":"p","skill":"1","options":2}]}`:             "in an item: item, skill, skills",
-		`{"items":[{"item":"p","skill":["1","2"]}]}`:                   "items.skill is a list",
+		`{"items":[{"item":"p","skill":["1","2"]}]}`:                   "items.0.skill is a list",
 		`{"skills":["1"],"goal":1}`:                                    "goal is unknown; known: skills",
 		`{"skills":["1"]} {}`:                                          "extra data",
 		`{"skills":["1"],"after":{"1":[""]}}`:                          "a skill in after",

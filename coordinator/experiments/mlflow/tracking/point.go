@@ -3,13 +3,14 @@ package tracking
 import (
 	"cmp"
 	"encoding/binary"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"math"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
+
+	"cohort/dataplane/format/jsonscan"
 )
 
 // Float is a float64 with protobuf's JSON encoding. NaN and the infinities are encoded as strings, and other numbers
@@ -30,11 +31,15 @@ func (f Float) MarshalJSON() ([]byte, error) {
 	}
 }
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (f *Float) UnmarshalJSON(text []byte) error {
+// UnmarshalJSONFrom implements json.UnmarshalerFrom.
+func (f *Float) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	text, err := d.ReadValue()
+	if err != nil {
+		return err
+	}
 	x, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
 	if err != nil {
-		return &json.UnmarshalTypeError{Value: string(text), Type: reflect.TypeFor[float64]()}
+		return jsonscan.NewTypeError[float64](d, string(text))
 	}
 	*f = Float(x)
 	return nil
