@@ -107,21 +107,20 @@ func countVoters(list string) (voters int) {
 	return voters
 }
 
-// systemPython is the interpreter that the test uses. A developer's own Python is often in a home directory that other
-// users cannot read.
-const systemPython = "/usr/bin/python3"
-
 func TestPythonClient_RunsTheExamplesOfTheManual(t *testing.T) {
 	t.Parallel()
 	tiertest.SkipRepetition(t, "the examples of the suite python, as an unprivileged user")
 	u := newUser(t)
 	venv := filepath.Join(u.root, "venv")
 	python := filepath.Join(venv, "bin", "python")
-	run(t, ".", systemPython, "-m", "venv", "--without-pip", venv)
 	pip := run(t, "../..", ".ci/interop/python/install")
+	// The links to the interpreter often lead through a home directory that other users cannot read.
+	interpreter, err := filepath.EvalSymlinks(pip)
+	must(t, err)
+	run(t, ".", interpreter, "-m", "venv", "--without-pip", venv)
 	run(t, "../..", pip, "-m", "pip", "--python", python, "install", "--quiet", "--no-compile", "pandas", "./cli/python")
 	run(t, "../..", "install", "-m", "644", "cli/python/tests/manual.py", "cli/docs/python.md", u.root)
 	u.env = append(u.env, "PATH="+filepath.Dir(u.cohort)+":/usr/bin:/bin") // the manual requires the cohort binary to be on PATH
-	_, err := u.try(python, filepath.Join(u.root, "manual.py"), filepath.Join(u.root, "python.md"))
+	_, err = u.try(python, filepath.Join(u.root, "manual.py"), filepath.Join(u.root, "python.md"))
 	must(t, err)
 }

@@ -22,7 +22,7 @@ func TestInteropOptuna_TPEHasComparableRegret(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares hundreds of studies: make soak SUITES=interop does")
 	}
-	const seeds, trials, startup = 51, 60, 10
+	const seeds, trials, startup = 201, 60, 10
 	python := installPython(t)
 	for _, p := range problems() {
 		t.Run(p.name, func(t *testing.T) {

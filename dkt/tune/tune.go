@@ -16,7 +16,7 @@ import (
 // The samplers.
 const (
 	// TPE is the tree-structured Parzen estimator of Bergstra et al. 2011, with the defaults of
-	// Optuna's TPESampler.
+	// Optuna 4's TPESampler.
 	TPE    = "tpe"
 	Random = "random" // uniform, or log-uniform if Param.Log is set
 	Grid   = "grid"   // every combination once, in an order drawn from the seed
