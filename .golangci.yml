@@ -69,6 +69,8 @@ linters:
         - name: superfluous-else
         - name: unreachable-code
         - name: var-declaration
+    modernize:
+      disable: [embedlit] # a literal may name its embedded struct, which shows the fields that belong together
     sloglint:
       static-msg: true
       key-naming-case: snake
@@ -79,12 +81,6 @@ linters:
       - path: _test\.go
         text: fmt.Fprint
         linters: [errcheck]
-      - path: _test\.go # later versions of this check skip tests by themselves
-        text: "^stringsbuilder:"
-        linters: [modernize]
-      - path: deprecated\.go # one comment for many names
-        text: "exported: comment on"
-        linters: [revive]
       - path: \.ci/runner/ # writes to a terminal
         text: fmt.Fprint|Flush|Close
         linters: [errcheck]

@@ -15,8 +15,8 @@ func TestWarnings_SayWhenFreshDiscardsStoredAnswers(t *testing.T) {
 		"source: {kind: lake, lake: {url: /logs}}":                                                  true,
 		"source: {kind: postgres, postgres: {url: 'env:URL', table: answers, key: id}}":             true,
 		"source: {kind: postgres, postgres: {url: 'env:URL', table: answers, key: id, mode: full}}": false,
-		"source: {kind: attempts}": false,
-		"data: {events: log.csv}":  false,
+		"source: {kind: attempts}":                                                                  false,
+		"data: {events: log.csv}":                                                                   false,
 	} {
 		for _, fresh := range []bool{false, true} {
 			warnings := jobfile.Warnings([]byte("name: a\nkind: pipeline\n"+input), time.Time{}, fmt.Sprint("fresh=", fresh))

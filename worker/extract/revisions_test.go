@@ -41,6 +41,7 @@ func edited(records []record, edit func(*record)) []record {
 }
 
 func mistagged(records []record) []record { return edited(records, func(r *record) { r.Skill += "x" }) }
+
 func resent(records []record) []record {
 	return edited(records, func(r *record) { r.Updated += 86_400_000 })
 }
