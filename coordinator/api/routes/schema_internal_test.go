@@ -42,8 +42,10 @@ func (s *schemas) of(t reflect.Type) object {
 	case reflect.TypeFor[[]byte]():
 		return object{"type": "string", "contentEncoding": "base64"}
 	case reflect.TypeFor[wire.RawResult]():
-		s.of(reflect.TypeFor[wire.JobResult]())              // names the type for clients
-		return s.structOf(reflect.TypeFor[wire.JobResult]()) // unlike a reference, this can stay "object or null"
+		s.of(reflect.TypeFor[wire.JobResult]())                 // names the type for clients
+		result := s.structOf(reflect.TypeFor[wire.JobResult]()) // unlike a reference, this can stay "object or null"
+		result["additionalProperties"] = object{}               // the fields of custom stages
+		return result
 	case reflect.TypeFor[wire.SkillList]():
 		return s.of(reflect.TypeFor[[]string]())
 	case reflect.TypeFor[wire.SkillName]():
