@@ -86,11 +86,19 @@ func (s *simulation) findUnfinishedThatFits() *wire.Stage {
 	return nil
 }
 
-// findFirstWaiting returns the first stage in a pool's queue that lacks tasks and can ever work, or nil.
-func findFirstWaiting(v *state.View, pool string) (first *wire.Stage) {
+// isLaterReplica reports whether a task is a replica of lower priority than a stage, and has started since the view before.
+// No reservation binds a replica. If it takes the reserved place, the tasks that left that place free are not to blame.
+func isLaterReplica(before, v *state.View, stage *wire.Stage, k *wire.Task) bool {
+	return isService(v, k) && k.Token > before.Index() && priorityOf(v, k.Job) < priorityOf(v, stage.Job)
+}
+
+// findFirstWaiting returns the first stage in a pool's queue that lacks tasks and could ever work when it had its turn, or nil.
+func findFirstWaiting(before, v *state.View, pool string) (first *wire.Stage) {
 	for _, j := range v.OpenJobs() {
 		stage, _ := v.Stage(nil, j.ID, "s")
-		isWaiting := j.Pool == pool && countLacking(v, stage) > 0 && canEverWork(v, stage)
+		stays := func(k *wire.Task) bool { return k.Job == j.ID || (isService(v, k) && !isLaterReplica(before, v, stage, k)) }
+		lacking := countLacking(v, stage)
+		isWaiting := j.Pool == pool && lacking > 0 && countRoom(v, stage, stays) >= lacking
 		if isWaiting && (first == nil || j.Priority > priorityOf(v, first.Job)) {
 			first = stage
 		}
@@ -115,19 +123,15 @@ func (s *simulation) competesWithGrowth(waiting *wire.Stage) bool {
 // the tasks of lower priority have ended, a new task of lower priority neither takes a free place from it nor adds to its wait.
 func (s *simulation) checkPriorities(before *state.View, pool string) {
 	v := s.Store.Read()
-	waiting := findFirstWaiting(v, pool)
+	waiting := findFirstWaiting(before, v, pool)
 	if waiting == nil || s.competesWithGrowth(waiting) {
 		return
 	}
 	lacking := countLacking(v, waiting)
 	isLower := func(k *wire.Task) bool { return priorityOf(v, k.Job) < priorityOf(v, waiting.Job) && !isService(v, k) }
 	isIntruder := func(k *wire.Task) bool { return isLower(k) && k.Token > before.Index() }
-	// No reservation binds a replica. If a later replica takes the reserved place, the tasks that left it free are not to blame.
-	isLaterReplica := func(k *wire.Task) bool {
-		return isService(v, k) && k.Token > before.Index() && priorityOf(v, k.Job) < priorityOf(v, waiting.Job)
-	}
 	countPlaces := func(stays func(*wire.Task) bool) int {
-		return countRoom(v, waiting, func(k *wire.Task) bool { return stays(k) && !isLaterReplica(k) })
+		return countRoom(v, waiting, func(k *wire.Task) bool { return stays(k) && !isLaterReplica(before, v, waiting, k) })
 	}
 	if countPlaces(func(k *wire.Task) bool { return !isLower(k) }) < lacking {
 		return
