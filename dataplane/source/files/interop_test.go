@@ -187,7 +187,7 @@ func TestInteropS3_ReportsErrorsInOneLine(t *testing.T) {
 	refusal(t, err, "s3://lake/log", "access is denied", "SignatureDoesNotMatch")
 	t.Setenv("AWS_ACCESS_KEY_ID", "nobody")
 	_, _, err = openDays(t, s.URL("lake", "log")).Plan(t.Context(), nil)
-	refusal(t, err, "s3://lake/log", "No user exists with the provided access key ID")
+	refusal(t, err, "s3://lake/log", "access is denied", "InvalidAccessKeyId")
 }
 
 func TestInteropS3_ReportsKilledServerAsOutage(t *testing.T) {
