@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/decode"
+	"cohort/dataplane/table/pack"
 )
 
 // Apply returns the job file that the CLI would have submitted, and the warnings that it would have printed. The text changes
@@ -59,7 +60,7 @@ func storeArchive(ctx context.Context, blobs lake.Blobs, log decode.File) (strin
 	r, w := io.Pipe()
 	var writer sync.WaitGroup
 	writer.Go(func() {
-		err := WriteArchive(w, func(archive *zip.Writer) error { return AddFile(ctx, archive, log) })
+		err := pack.WriteArchive(w, func(archive *zip.Writer) error { return pack.AddFile(ctx, archive, log) })
 		_ = w.CloseWithError(err) // Put returns the error
 	})
 	hash, _, err := blobs.Put(ctx, r)

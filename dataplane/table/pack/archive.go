@@ -1,4 +1,5 @@
-package preflight
+// Package pack writes the zip archives in which logs are uploaded. Package decode reads them.
+package pack
 
 import (
 	"archive/zip"

@@ -1,4 +1,4 @@
-package preflight_test
+package pack_test
 
 import (
 	"archive/zip"
@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"testing"
 
-	"cohort/coordinator/jobfile/preflight"
+	"cohort/dataplane/table/pack"
 )
 
 // The cluster recognizes an unchanged directory, and a directory with an erased student, by the hash of its archive.
@@ -18,7 +18,7 @@ func TestWriteArchive_KeepsTheHashOfUnchangedFiles(t *testing.T) {
 	}
 
 	sum := sha256.New()
-	err := preflight.WriteArchive(sum, func(archive *zip.Writer) error {
+	err := pack.WriteArchive(sum, func(archive *zip.Writer) error {
 		file, err := archive.Create("log.csv")
 		if err != nil {
 			return err
