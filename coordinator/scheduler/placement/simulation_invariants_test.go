@@ -96,7 +96,9 @@ func isLaterReplica(before, v *state.View, stage *wire.Stage, k *wire.Task) bool
 func findFirstWaiting(before, v *state.View, pool string) (first *wire.Stage) {
 	for _, j := range v.OpenJobs() {
 		stage, _ := v.Stage(nil, j.ID, "s")
-		stays := func(k *wire.Task) bool { return k.Job == j.ID || (isService(v, k) && !isLaterReplica(before, v, stage, k)) }
+		stays := func(k *wire.Task) bool {
+			return k.Job == j.ID || (isService(v, k) && !isLaterReplica(before, v, stage, k))
+		}
 		lacking := countLacking(v, stage)
 		isWaiting := j.Pool == pool && lacking > 0 && countRoom(v, stage, stays) >= lacking
 		if isWaiting && (first == nil || j.Priority > priorityOf(v, first.Job)) {
