@@ -29,15 +29,19 @@ func (g *gpu) isPinned(data []byte) bool {
 // Write is asynchronous if the source is in pinned memory. Otherwise it waits for earlier kernels and then copies.
 func (g *gpu) Write(to Pointer, from []byte) error {
 	return g.do(func() error {
-		if !g.isPinned(from) {
-			return cu.MemcpyHtoD(cu.DevicePtr(to), unsafe.Pointer(&from[0]), int64(len(from)))
-		}
-		g.isCopying = true
-		if r := C.cuMemcpyHtoDAsync(C.CUdeviceptr(to), unsafe.Pointer(&from[0]), C.size_t(len(from)), nil); r != 0 {
-			return result(r)
-		}
-		return nil
+		return g.tracer.time(traceWrite, func() error { return g.write(to, from) })
 	})
+}
+
+func (g *gpu) write(to Pointer, from []byte) error {
+	if !g.isPinned(from) {
+		return cu.MemcpyHtoD(cu.DevicePtr(to), unsafe.Pointer(&from[0]), int64(len(from)))
+	}
+	g.isCopying = true
+	if r := C.cuMemcpyHtoDAsync(C.CUdeviceptr(to), unsafe.Pointer(&from[0]), C.size_t(len(from)), nil); r != 0 {
+		return result(r)
+	}
+	return nil
 }
 
 // finishWrites implements pinner.

@@ -1,6 +1,9 @@
 package cuda
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Precision says how matrix products are computed. Everything else is float32.
 type Precision string
@@ -112,6 +115,29 @@ func fittingForms(l Limits, p Precision, hidden int) (fit []form) {
 		}
 	}
 	return fit
+}
+
+// FormVariable is the environment variable that forces a launch configuration, in order to measure it. Its value is
+// "steps" for a launch per time step, or "CLUSTER,SLOTS". It does not affect fp32 results.
+const FormVariable = "COHORT_GPU_FORM"
+
+// restrictForms returns the forms that a value of FormVariable allows.
+func restrictForms(fit []form, wanted string) ([]form, error) {
+	switch wanted {
+	case "":
+		return fit, nil
+	case "steps":
+		return nil, nil
+	}
+	var names []string
+	for _, f := range fit {
+		names = append(names, fmt.Sprintf("%d,%d", f.cluster, f.slots))
+	}
+	k := slices.Index(names, wanted)
+	if k < 0 {
+		return nil, fmt.Errorf("%s is %q, but this GPU and model allow only %q", FormVariable, wanted, append(names, "steps"))
+	}
+	return fit[k : k+1], nil
 }
 
 // cycles estimates the clock cycles of the forward pass. In each time step, a thread computes dot products of length H,
