@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -15,11 +16,10 @@ import (
 	"strings"
 
 	"cohort/dkt"
-	"cohort/kernels/cuda"
 )
 
-// Race compares cohort with other DKT implementations on the same batches and initial weights. It has two workloads,
-// which the code calls events. "dense" is the forward and backward pass of one step. "epoch" is a whole epoch,
+// Race compares cohort with other DKT implementations on the CPU, on the same batches and initial weights. It has two
+// workloads, which the code calls events. "dense" is the forward and backward pass of one step. "epoch" is a whole epoch,
 // including data loading, optimiser updates and validation. Dropout is off, because the implementations cannot share
 // dropout masks.
 type Race struct {
@@ -33,7 +33,7 @@ type Race struct {
 
 // Peer is a competitor's program. It takes a data directory and a thread count as arguments, and prints its version.
 // Then it runs one workload for each line on its standard input: "dense" or "epoch" in a Race, and "check" or "train"
-// in a ReKTRace.
+// in a ReKTRace. gpu.py defines the requests of a GPURace.
 type Peer struct {
 	Name    string
 	Label   string // the name in plain words, for tables
@@ -48,17 +48,6 @@ type Peer struct {
 // PyTorch.
 func Peers(dir, python string, on Hardware) []Peer {
 	script := filepath.Join(dir, "dkt.py")
-	if on.GPU {
-		of := func(name, mode string) Peer { return torchPeer(name, python, script, mode) }
-		exact := []Peer{of("torch-usual", "usual:cuda"), of("torch-mended", "mended:cuda"), of("torch-mended-graph", "mended:cuda:graph")}
-		if gpus, _ := cuda.GPUs(); len(gpus) > 0 && gpus[0].Capability < 8 { // older GPUs support neither tf32 nor bf16
-			return exact
-		}
-		return append(exact,
-			of("torch-mended-tf32", "mended:cuda:tf32"), of("torch-mended-bf16", "mended:cuda:bf16"),
-			of("torch-mended-bf16-graph", "mended:cuda:bf16:graph"), of("torch-usual-bf16", "usual:cuda:bf16"),
-		)
-	}
 	precision := ""
 	if on.BF16 {
 		precision = ":bf16"
@@ -83,18 +72,11 @@ func torchPeer(name, python, script, mode string) Peer {
 		p.Label = "tuned PyTorch"
 		p.Sorted = true
 	}
-	switch {
-	case strings.Contains(mode, "bf16"):
+	if strings.Contains(mode, "bf16") {
 		p.Label += ", bf16 autocast"
 		p.Coarse = true
-	case strings.Contains(mode, "tf32"):
-		p.Label += ", tf32"
-		p.Coarse = true
-	default:
+	} else {
 		p.Label += ", fp32"
-	}
-	if strings.Contains(mode, "graph") {
-		p.Label += ", CUDA graph"
 	}
 	return p
 }
@@ -108,11 +90,12 @@ type outcome struct {
 	Seconds float64 `json:"seconds"`
 	Loss    float64 `json:"loss"` // mean loss in nats per answer
 	AUC     float64 `json:"auc"`
+	Error   string  `json:"error"` // why the run failed, if the competitor can continue
 }
 
 // Versus compares cohort with one competitor on one workload.
 type Versus struct {
-	Event string  `json:"event"` // "dense" or "epoch"; in a ReKTRace, the batch size, such as "rekt/B=32"
+	Event string  `json:"event"` // "dense" or "epoch"; "rekt/B=32" or similar in a ReKTRace; "step", "epoch" or "rekt" in a GPURace
 	Peer  string  `json:"peer"`
 	Label string  `json:"-"` // see Peer.Label
 	Code  string  `json:"version"`
@@ -123,6 +106,8 @@ type Versus struct {
 	Loss  float64 `json:"loss"`
 	Want  float64 `json:"cohort_loss"` // cohort's loss on the same batches
 	AUC   float64 `json:"auc,omitempty"`
+
+	*GPUVersus // nil, except in a GPURace
 }
 
 // NewRace prepares a race on an event log. The embedding size equals hidden, as in the other benchmarks.
@@ -239,12 +224,15 @@ func (o *runner) qualify(ctx context.Context, event string, p *peer) (v Versus, 
 	return Versus{Event: event, Peer: p.Name, Label: p.Label, Code: p.Version, Loss: got.Loss, Want: want, AUC: got.AUC}, nil
 }
 
+// compare sets the rates and ratios from the times of n answers. The competitor may have run fewer rounds than cohort.
 func (v *Versus) compare(n float64, theirs, own []float64) {
 	var rates, ours, ratios []float64
 	for k := range theirs {
 		rates = append(rates, n/theirs[k])
-		ours = append(ours, n/own[k])
 		ratios = append(ratios, theirs[k]/own[k])
+	}
+	for _, seconds := range own {
+		ours = append(ours, n/seconds)
 	}
 	v.Rates = spreadOf(rates)
 	v.Own = spreadOf(ours)
@@ -337,6 +325,9 @@ func (p *peer) do(ctx context.Context, event string) (o outcome, err error) {
 	}
 	if err := json.Unmarshal(p.out.Bytes(), &o); err != nil {
 		return o, fmt.Errorf("%s sent the invalid response %q: %w", p.Name, p.out.Text(), err)
+	}
+	if o.Error != "" {
+		return o, errors.New(o.Error)
 	}
 	return o, nil
 }

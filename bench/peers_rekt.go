@@ -73,7 +73,7 @@ func (r *ReKTRace) runBatchSize(ctx context.Context, batch, count int, lines io.
 
 // checkPeer returns an error unless the competitor's first steps without dropout have the same results as cohort's.
 func (o *rektRunner) checkPeer(ctx context.Context, p *peer, dir string) error {
-	want, err := o.traceSteps(ctx)
+	want, err := traceReKTSteps(ctx, o.epoch, o.engine)
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (o *rektRunner) checkPeer(ctx context.Context, p *peer, dir string) error {
 	if err != nil {
 		return fmt.Errorf("read the results of %s: %w", p.Name, err)
 	}
-	if err := compareTraces(c, got, want); err != nil {
+	if err := compareTraces(c, got, want, 1); err != nil {
 		return fmt.Errorf("%s and cohort do not compute the same model: %w", p.Name, err)
 	}
 	return nil

@@ -26,11 +26,12 @@ type rektTrace struct {
 }
 
 // compareTraces returns an error that names the first loss or tensor in which got differs from want. The losses alone
-// would miss an error in the update of item rows, because few items recur within the checked steps.
-func compareTraces(c dkt.Config, got, want rektTrace) error {
+// would miss an error in the update of item rows, because few items recur within the checked steps. slack multiplies
+// the tolerances.
+func compareTraces(c dkt.Config, got, want rektTrace, slack float64) error {
 	for step, loss := range want.losses {
 		difference := math.Abs(float64(got.losses[step] - loss))
-		if !(difference <= stepLossTolerance*float64(loss)) {
+		if !(difference <= slack*stepLossTolerance*float64(loss)) {
 			return fmt.Errorf("the loss of step %d is %.6f, want %.6f", step+1, got.losses[step], loss)
 		}
 	}
@@ -40,7 +41,7 @@ func compareTraces(c dkt.Config, got, want rektTrace) error {
 		end := first + tensor.Len()
 		update := euclideanDistance(want.weights[first:end], initial[first:end])
 		difference := euclideanDistance(want.weights[first:end], got.weights[first:end])
-		if !(difference <= updateTolerance*update) {
+		if !(difference <= slack*updateTolerance*update) {
 			return fmt.Errorf("after %d steps, tensor %s differs by %.1f%% of its update", checkedSteps, tensor.Name, 100*difference/update)
 		}
 		first = end

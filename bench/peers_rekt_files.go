@@ -12,8 +12,8 @@ import (
 	"cohort/kernels"
 )
 
-// rektSettings is the content of meta.json, which describes a ReKTRace's epoch to the competitor.
-type rektSettings struct {
+// epochSettings is the content of meta.json, which describes an epoch to the competitor.
+type epochSettings struct {
 	Tensors      []kernels.Tensor `json:"tensors"` // in the order of weights.f32
 	Batch        int              `json:"batch"`
 	Dropout      float64          `json:"dropout"`
@@ -25,24 +25,33 @@ type rektSettings struct {
 // sequences as answers.i32. Numbers are little-endian.
 func writeReKTInput(dir string, e Epoch) error {
 	c := e.Config
-	settings := rektSettings{Tensors: c.Shape.Tensors(), Batch: c.Batch, Dropout: c.Dropout, CheckedSteps: checkedSteps}
-	steps := (e.Data.Train.Len() + c.Batch - 1) / c.Batch
-	for step := range steps {
-		settings.Rates = append(settings.Rates, c.Rate.AtStep(0, step, steps))
-	}
-	text, err := json.Marshal(settings)
+	text, err := json.Marshal(settingsOf(e))
 	if err != nil {
 		return err
-	}
-	var answers []int32
-	for position, k := range e.Data.Train.Order(c.Seed, 0) {
-		answers = appendAnswerRows(answers, c, position, &e.Data.Train.Seqs[k])
 	}
 	return errors.Join(
 		os.WriteFile(filepath.Join(dir, "meta.json"), text, 0o600),
 		writeBinary(dir, "weights.f32", kernels.InitParams(c.Shape, c.Seed).Data),
-		writeBinary(dir, "answers.i32", answers),
+		writeBinary(dir, "answers.i32", answerRows(e)),
 	)
+}
+
+func settingsOf(e Epoch) epochSettings {
+	c := e.Config
+	settings := epochSettings{Tensors: tensorsOf(c.Shape), Batch: c.Batch, Dropout: c.Dropout, CheckedSteps: checkedSteps}
+	steps := (e.Data.Train.Len() + c.Batch - 1) / c.Batch
+	for step := range steps {
+		settings.Rates = append(settings.Rates, c.Rate.AtStep(0, step, steps))
+	}
+	return settings
+}
+
+// answerRows returns the content of answers.i32.
+func answerRows(e Epoch) (rows []int32) {
+	for position, k := range e.Data.Train.Order(e.Config.Seed, 0) {
+		rows = appendAnswerRows(rows, e.Config, position, &e.Data.Train.Seqs[k])
+	}
+	return rows
 }
 
 // appendAnswerRows appends five numbers for each answer of q: the sequence's position in the epoch, the skill, the

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -42,32 +43,36 @@ func (o *rektRunner) timeEpoch(ctx context.Context) (outcome, error) {
 	var result outcome
 	st := dkt.NewState(o.epoch.Config)
 	start := time.Now()
-	err := o.train(ctx, o.epoch.Config, st, func(r dkt.StepReport) {
+	err := trainAlone(ctx, o.epoch, o.engine, st, func(r dkt.StepReport) {
 		result = outcome{Seconds: time.Since(start).Seconds(), Loss: r.Loss}
 	})
 	return result, err
 }
 
-// traceSteps trains without dropout, and returns the results of the first checkedSteps steps.
-func (o *rektRunner) traceSteps(ctx context.Context) (rektTrace, error) {
-	c := o.epoch.Config
-	c.Dropout = 0
-	st := dkt.NewState(c)
+// traceReKTSteps trains without dropout, and returns the results of the first checkedSteps steps.
+func traceReKTSteps(ctx context.Context, e Epoch, n dkt.Network) (rektTrace, error) {
+	e.Config.Dropout = 0
+	st := dkt.NewState(e.Config)
 	var trace rektTrace
 	var earlierLoss int64
-	err := o.train(ctx, c, st, func(r dkt.StepReport) {
+	var settleErr error
+	err := trainAlone(ctx, e, n, st, func(r dkt.StepReport) {
 		if r.Step > checkedSteps {
 			return
 		}
 		trace.losses = append(trace.losses, float32(meanLoss(st.Loss-earlierLoss, r.Answers)))
-		trace.weights = slices.Clone(st.Params.Data)
 		earlierLoss = st.Loss
+		if r.Step == checkedSteps {
+			settleErr = n.Settle(st.Params, st.Moment1, st.Moment2)
+			trace.weights = slices.Clone(st.Params.Data)
+		}
 	})
-	return trace, err
+	return trace, errors.Join(err, settleErr)
 }
 
-func (o *rektRunner) train(ctx context.Context, c dkt.Config, st *dkt.State, afterStep func(dkt.StepReport)) error {
-	return dkt.TrainNetwork(ctx, c, o.epoch.Data, o.engine, dkt.Member{Size: 1}, dkt.Alone{}, st, stepObserver{afterStep: afterStep})
+// trainAlone trains as the only member, and calls afterStep after each step.
+func trainAlone(ctx context.Context, e Epoch, n dkt.Network, st *dkt.State, afterStep func(dkt.StepReport)) error {
+	return dkt.TrainNetwork(ctx, e.Config, e.Data, n, dkt.Member{Size: 1}, dkt.Alone{}, st, stepObserver{afterStep: afterStep})
 }
 
 // stepObserver is a dkt.Observer that calls a function after each step.

@@ -52,7 +52,7 @@ func fakeReKTRace(t *testing.T, edit func(trace *rektTrace, s kernels.Shape)) *R
 		t.Fatal(err)
 	}
 	defer own.close()
-	trace, err := own.traceSteps(t.Context())
+	trace, err := traceReKTSteps(t.Context(), own.epoch, own.engine)
 	if err != nil {
 		t.Fatal(err)
 	}

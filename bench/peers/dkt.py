@@ -5,8 +5,7 @@ usual   the code that most DKT repositories share. It pads every sequence to 200
 mended  an optimized version. It batches sequences of similar length, pads them to the longest, computes the output
         layer only for real answers, and gathers the target skill.
 
-Suffixes select a GPU and its options: usual:cuda, mended:cuda:tf32, mended:cuda:bf16, and mended:cuda:graph, which
-captures the dense step as a CUDA graph and replays it. The suffix bf16 also enables autocast on the CPU, as in mended:bf16.
+The suffix bf16 enables autocast, as in mended:bf16. The program runs on the CPU; gpu.py has the peers for a GPU.
 
 The program reads a directory that cohort wrote (see peers.go). For each line "dense" or "epoch" on standard input, it
 runs that benchmark once and prints {"seconds", "loss", "auc"}.
@@ -69,7 +68,7 @@ def pad(batch, length, device="cpu"):
         n = s.shape[1]
         x[k, :n], ask[k, :n], right[k, :n] = (torch.from_numpy(r.astype(np.int64)) for r in s)
         mask[k, :n] = True
-    at = mask.flatten().nonzero().squeeze(1)  # precomputed, so that a CUDA graph can be captured
+    at = mask.flatten().nonzero().squeeze(1)
     return tuple(v.to(device) for v in (x, ask, right.float(), mask, at))
 
 
@@ -109,15 +108,12 @@ def main():
     mode, *how = sys.argv[1].split(":")
     folder, threads = sys.argv[2], int(sys.argv[3])
     torch.set_num_threads(threads)
-    device = "cuda" if "cuda" in how else "cpu"
-    torch.backends.cuda.matmul.allow_tf32 = torch.backends.cudnn.allow_tf32 = "tf32" in how
-    wait = torch.cuda.synchronize if device == "cuda" else lambda: None
 
     def autocast():
-        return torch.autocast(device, dtype=torch.bfloat16, enabled="bf16" in how, cache_enabled="graph" not in how)
+        return torch.autocast("cpu", dtype=torch.bfloat16, enabled="bf16" in how)
 
     def padded(batch):
-        return pad(batch, PADDED if mode == "usual" else max(s.shape[1] for s in batch), device)
+        return pad(batch, PADDED if mode == "usual" else max(s.shape[1] for s in batch))
     forward, loss_of = (usual, usual_loss) if mode == "usual" else (mended, mended_loss)
     meta = json.load(open(f"{folder}/meta.json"))
     flat = np.fromfile(f"{folder}/weights.f32", dtype="<f4")
@@ -135,35 +131,6 @@ def main():
         loss.backward()
         return loss.item(), 0.0
 
-    def dense_on_gpu(model):
-        """Time one step on a batch that is already on the GPU, after three warm-up steps."""
-        batch = padded(dense)
-
-        def step():
-            model.zero_grad(set_to_none=False)
-            loss, _, _ = loss_over(model, batch)
-            loss.backward()
-            return loss
-
-        side = torch.cuda.Stream()
-        side.wait_stream(torch.cuda.current_stream())
-        with torch.cuda.stream(side):
-            for _ in range(3):
-                loss = step()
-        torch.cuda.current_stream().wait_stream(side)
-        if "graph" in how:
-            graph = torch.cuda.CUDAGraph()
-            with torch.cuda.graph(graph):
-                loss = step()
-            step = graph.replay
-        begin, end = (torch.cuda.Event(enable_timing=True) for _ in range(2))
-        torch.cuda.synchronize()
-        begin.record()
-        result = step()
-        end.record()
-        torch.cuda.synchronize()
-        return begin.elapsed_time(end) / 1e3, (loss if result is None else result).item()
-
     def run_epoch(model):
         optimiser = torch.optim.Adam([p for p in model.parameters() if p.requires_grad], lr=meta["lr"])
         seqs, total, answers = sequences(f"{folder}/{train}"), 0.0, 0
@@ -179,19 +146,13 @@ def main():
         score, right = (torch.cat([p[k] for p in parts]).float().cpu().numpy() for k in (0, 1))
         return total / answers, auc(score, right)
 
-    where = torch.cuda.get_device_name() if device == "cuda" else f"{torch.get_num_threads()} threads"
-    print(f"PyTorch {torch.__version__}, {where}", flush=True)
+    print(f"PyTorch {torch.__version__}, {torch.get_num_threads()} threads", flush=True)
     for line in sys.stdin:
-        model = DKT(meta, flat).to(device)
-        if device == "cuda" and line.strip() == "dense":
-            seconds, loss = dense_on_gpu(model)
-            print(json.dumps({"seconds": seconds, "loss": loss, "auc": 0.0}), flush=True)
-            continue
-        wait()
+        model = DKT(meta, flat)
         start = time.perf_counter()
         loss, area = run_dense(model) if line.strip() == "dense" else run_epoch(model)
-        wait()
         print(json.dumps({"seconds": time.perf_counter() - start, "loss": loss, "auc": area}), flush=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -25,9 +25,16 @@ UNKNOWN_ITEM = 16
 
 NOTHING = -1
 
-# The fixed costs of an LSTM call and of each of its time steps, in units of the cost of one padded answer.
-CALL_COST = 200
-STEP_COST = 8
+
+@dataclass
+class Costs:
+    """The fixed costs of an LSTM call and of each of its time steps, in units of the cost of one padded answer."""
+
+    call: int
+    step: int
+
+
+CPU_COSTS = Costs(call=200, step=8)
 
 
 @dataclass
@@ -80,7 +87,7 @@ def _row_sums(terms: Ints, input_rows: int) -> RowSums:
     return RowSums(_bags(outputs, inputs, len(terms)), _bags(inputs, outputs, input_rows))
 
 
-def _bucket_bounds(lengths: Ints) -> list[int]:
+def _bucket_bounds(lengths: Ints, fixed: Costs) -> list[int]:
     """Return the ascending bucket lengths with the lowest cost of padding and calls, by dynamic programming."""
     distinct, counts = np.unique(lengths[lengths > 0], return_counts=True)
     shorter = np.concatenate([[0], np.cumsum(counts)])
@@ -88,14 +95,14 @@ def _bucket_bounds(lengths: Ints) -> list[int]:
     bounds: list[list[int]] = [[]]
     for end, length in enumerate(distinct, start=1):
         chains = shorter[end] - shorter[:end]
-        candidates = costs[:end] + CALL_COST + length * (STEP_COST + chains)
+        candidates = costs[:end] + fixed.call + length * (fixed.step + chains)
         start = int(candidates.argmin())
         costs[end] = candidates[start]
         bounds.append([*bounds[start], int(length)])
     return bounds[-1]
 
 
-def _pad_chains(keys: Ints) -> tuple[list[tuple[int, int]], Ints, Ints]:
+def pad_chains(keys: Ints, fixed: Costs = CPU_COSTS) -> tuple[list[tuple[int, int]], Ints, Ints]:
     """Arrange the answers with equal keys as chains in time-major buckets.
 
     Return the buckets, each answer's row in the concatenated buckets, and the previous answer of its chain. Nothing
@@ -112,7 +119,7 @@ def _pad_chains(keys: Ints) -> tuple[list[tuple[int, int]], Ints, Ints]:
     stride = np.zeros_like(sizes)
     total = 0
     lower = 0
-    for upper in _bucket_bounds(lengths):
+    for upper in _bucket_bounds(lengths, fixed):
         members = np.flatnonzero((lengths > lower) & (lengths <= upper))
         first_row[members] = total + np.arange(len(members))
         stride[members] = len(members)
@@ -137,7 +144,8 @@ def _stream(buckets: list[tuple[int, int]], rows: Ints, terms: Ints, read: Ints,
     return Stream(buckets, _row_sums(padded, table_rows), _row_sums(states[:, None], total))
 
 
-def _gap_rows(asked: Ints, read: Ints) -> Ints:
+def gap_rows(asked: Ints, read: Ints) -> Ints:
+    """Return the row of Ts or Ti for the distance from each question to the answer that it reads."""
     gaps = np.where(read == NOTHING, 0, asked - read)
     return np.searchsorted(GAP_BOUNDS, gaps, side="right")
 
@@ -158,17 +166,17 @@ def _batch(answers: Ints, skills: int) -> Batch:
     hidden = answers[asked, HIDDEN] == 1
 
     streams = []
-    buckets, rows, previous = _pad_chains(window)
+    buckets, rows, previous = pad_chains(window)
     streams.append(_stream(buckets, rows, terms, previous[asked], table_rows))
 
-    buckets, rows, previous = _pad_chains(window * skills + skill)
+    buckets, rows, previous = pad_chains(window * skills + skill)
     streams.append(_stream(buckets, rows, terms, previous[asked], table_rows))
-    skill_gap = _gap_rows(asked, previous[asked])
+    skill_gap = gap_rows(asked, previous[asked])
 
-    buckets, rows, previous = _pad_chains(window * len(items) + item)
+    buckets, rows, previous = pad_chains(window * len(items) + item)
     item_readers = np.flatnonzero((previous[asked] != NOTHING) & ~hidden)
     streams.append(_stream(buckets, rows, terms, previous[asked[item_readers]], table_rows))
-    item_gap = np.where(hidden, UNKNOWN_ITEM, _gap_rows(asked, previous[asked]))
+    item_gap = np.where(hidden, UNKNOWN_ITEM, gap_rows(asked, previous[asked]))
 
     questions = np.column_stack([skill[asked], ei_start + np.where(hidden, 0, item[asked])])
     gaps = np.column_stack([ts_start + skill_gap, ti_start + item_gap])

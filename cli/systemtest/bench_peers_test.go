@@ -9,7 +9,7 @@ func TestBenchPeers_RejectsInvalidReKTFlags(t *testing.T) {
 	for want, flags := range map[string][]string{
 		`--kind "bkt" is unknown`:         {"--kind", "bkt"},
 		"--split and --fold divide":       {"--kind", "rekt", "--fold", "2"},
-		"--gpu requires --kind dkt":       {"--kind", "rekt", "--gpu"},
+		"--bf16 requires --kind dkt":      {"--kind", "rekt", "--gpu", "--bf16"},
 		"--batch is 1281":                 {"--kind", "rekt", "--batch", "1281"},
 		"a multiple of 32 units":          {"--kind", "rekt", "--hidden", "33"},
 		"batch size 32: start torch-rekt": {"--kind", "rekt", "--python", "./no-such-python"},

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,6 +15,7 @@ import (
 	"cohort/cli/exitcode"
 	"cohort/cli/humanize"
 	"cohort/cli/samplelog"
+	"cohort/cli/session"
 	"cohort/coordinator/jobfile"
 	"cohort/dkt/simulate"
 )
@@ -21,15 +23,16 @@ import (
 func (p *program) benchPeersCommand() *cli.Command {
 	flags := []cli.Flag{
 		kindFlag(),
-		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py, rekt.py and the compiled onednn program"},
+		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains the Python scripts and the compiled onednn program"},
 		&cli.StringFlag{Name: "python", Value: "python3", Usage: "`PROGRAM` to use as the Python interpreter; it must have PyTorch installed"},
 		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
 		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` rounds; each implementation runs once per round"},
-		&cli.IntFlag{Name: "batch", Value: 64, Usage: "batch `SIZE`, in sequences; for rekt, the default is both 32 and 1280"},
+		session.NewListFlag("batch", "64", "comma-separated batch `SIZES`, in sequences; for rekt, the default is 32,1280"),
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each implementation"},
 	}
 	flags = append(flags, logFlags("instead of simulated students, use")...)
 	flags = append(flags, gpuFlags()...)
+	flags = append(flags, &cli.BoolFlag{Name: "rehearse", Usage: "run the comparison of --gpu with PyTorch on the CPU, to check its losses"})
 	c := p.benchSubcommand("peers", "compare training speed with PyTorch and oneDNN", flags, p.benchPeers)
 	c.Description = `Every implementation starts from the same weights and trains on the same batches, and the losses
 must agree. Run "make bench-peers" to install and compile the other implementations. An
@@ -43,28 +46,37 @@ sequences have no timestamps, and are repeated if a log has too few. Before the 
 steps without dropout must give the same losses and weights. PyTorch prepares its batches outside
 the timing, and uses fewer threads if that is faster. This comparison needs only PyTorch and NumPy.
 
+With --gpu, it times whole steps with the optimizer in an uninterrupted run, and for dkt also an
+epoch with validation. Both sides start with their data in memory. Tuned PyTorch keeps the data on
+the GPU, and replays CUDA graphs in several precisions; their capture is not timed. With --bf16,
+cohort runs in both fp32 and bf16. An implementation that fails loses only its own rows.
+
 Prints a table. If the output is not a terminal, or with -o lines, one line per repetition in Go's
 benchmark format comes first. To compare the import with DuckDB, see "cohort bench job".`
 	return c
 }
 
 func (p *program) benchPeers(c *cli.Context) error {
-	if c.Int("count") < 1 || c.Int("threads") < 1 || c.Int("hidden") < 1 || c.Int("batch") < 1 {
-		return exitcode.Usagef("--batch, --count, --threads and --hidden must be at least 1")
+	if c.Int("count") < 1 || c.Int("threads") < 1 || c.Int("hidden") < 1 {
+		return exitcode.Usagef("--count, --threads and --hidden must be at least 1")
+	}
+	kind := c.String("kind")
+	if kind != jobfile.DKT && kind != jobfile.ReKT {
+		return exitcode.Usagef("--kind %q is unknown, want dkt or rekt", kind)
+	}
+	if c.Bool("gpu") || c.Bool("rehearse") {
+		return p.benchGPUPeers(c)
 	}
 	var race peerRace
 	var skipped []error
 	var err error
-	switch kind := c.String("kind"); kind {
-	case jobfile.DKT:
+	if kind == jobfile.ReKT {
+		race, err = p.newReKTRace(c)
+	} else {
 		race, err = p.newDKTRace(c, func(reason error) {
 			p.Inform("warning: skipping a peer: %v", reason)
 			skipped = append(skipped, reason)
 		})
-	case jobfile.ReKT:
-		race, err = p.newReKTRace(c)
-	default:
-		err = exitcode.Usagef("--kind %q is unknown, want dkt or rekt", kind)
 	}
 	if err != nil {
 		return err
@@ -88,6 +100,24 @@ type peerRace interface {
 }
 
 func (p *program) newDKTRace(c *cli.Context, onSkip func(error)) (*bench.Race, error) {
+	batches, err := sizesOf(c, "batch")
+	if err != nil {
+		return nil, err
+	}
+	if len(batches) > 1 {
+		return nil, exitcode.Usagef("--batch %s: for dkt, several sizes require --gpu", c.String("batch"))
+	}
+	race, err := p.loadDKTRace(c)
+	if err != nil {
+		return nil, err
+	}
+	race.Epoch.Config.Batch = batches[0]
+	race.OnSkip = onSkip
+	return race, nil
+}
+
+// loadDKTRace returns a race on the log of --events, or on simulated students.
+func (p *program) loadDKTRace(c *cli.Context) (*bench.Race, error) {
 	l, err := p.importBenchLog(c)
 	if err != nil {
 		return nil, err
@@ -103,13 +133,8 @@ func (p *program) newDKTRace(c *cli.Context, onSkip func(error)) (*bench.Race, e
 			return nil, err
 		}
 	}
-	race, err := bench.NewRace(c.Context, l, c.Int("hidden"), deviceOf(c), bench.Peers(c.String("programs"), c.String("python"), deviceOf(c)))
-	if err != nil {
-		return nil, err
-	}
-	race.Epoch.Config.Batch = c.Int("batch")
-	race.OnSkip = onSkip
-	return race, nil
+	peers := bench.Peers(c.String("programs"), c.String("python"), deviceOf(c))
+	return bench.NewRace(c.Context, l, c.Int("hidden"), deviceOf(c), peers)
 }
 
 func (p *program) newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
@@ -117,13 +142,8 @@ func (p *program) newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
 		defaultHidden          = 32
 		smallBatch, largeBatch = 32, 1280 // the default batch sizes of jobs on small and large logs
 	)
-	for _, flag := range []string{"gpu", "bf16"} {
-		if c.IsSet(flag) {
-			return nil, exitcode.Usagef("--%s requires --kind dkt", flag)
-		}
-	}
-	if c.Int("batch") > largeBatch {
-		return nil, exitcode.Usagef("--batch is %d; for rekt, it must be between 1 and %d", c.Int("batch"), largeBatch)
+	if c.IsSet("bf16") {
+		return nil, exitcode.Usagef("--bf16 requires --kind dkt")
 	}
 	hidden := defaultHidden
 	if c.IsSet("hidden") {
@@ -131,7 +151,13 @@ func (p *program) newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
 	}
 	batches := []int{smallBatch, largeBatch}
 	if c.IsSet("batch") {
-		batches = []int{c.Int("batch")}
+		var err error
+		if batches, err = sizesOf(c, "batch"); err != nil {
+			return nil, err
+		}
+	}
+	if largest := slices.Max(batches); largest > largeBatch {
+		return nil, exitcode.Usagef("--batch is %d; for rekt, it must be between 1 and %d", largest, largeBatch)
 	}
 	load, err := p.rektRaceLoad(c, hidden)
 	if err != nil {

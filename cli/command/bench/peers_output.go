@@ -20,8 +20,7 @@ func peersCaption(c *cli.Context, race peerRace) caption {
 	switch r := race.(type) {
 	case *bench.Race:
 		model = fmt.Sprintf("dkt model with hidden size %d and batch size %d", r.Epoch.Config.Shape.Hidden, r.Epoch.Config.Batch)
-		about.data = fmt.Sprintf("an epoch has %s answers of %s; a step has simulated sequences of 200 answers",
-			humanize.GroupDigits(r.Epoch.Data.Train.Answers()), about.data)
+		about.data = describeDKTData(r.Epoch, about.data)
 	case *bench.ReKTRace:
 		model = fmt.Sprintf("rekt model with hidden size %d", r.Load.Shape.Hidden)
 	}
