@@ -12,6 +12,8 @@
 //   EMULATED_LACKS=NAME…     these functions fail as if the driver did not have them
 //   EMULATED_FAULT=FILE      a launch that finds the file removes it and faults. If the file contains a number, each
 //                            context first completes that many launches.
+//   EMULATED_WRONG=PREFIX    kernels whose names have this prefix subtract instead of adding (add.rn.f32)
+//   EMULATED_HANG=PREFIX     kernels whose names have this prefix never end
 //   EMULATED_LOG=FILE        gets a line for each compiled module, with its target and its version of PTX
 #include "../device.h"
 
@@ -140,6 +142,28 @@ bool isFaultDue()
     if (!path.empty())
         std::ifstream(path) >> after;
     return !path.empty() && current->launches++ >= after && unlink(path.c_str()) == 0;
+}
+
+// withWrongKernels returns a module's text, with the error that EMULATED_WRONG plants.
+string withWrongKernels(string ptx)
+{
+    if (text("EMULATED_WRONG").empty())
+        return ptx;
+    const string entry = ".entry " + text("EMULATED_WRONG");
+    for (size_t begin = ptx.find(entry); begin != string::npos; begin = ptx.find(entry, begin + 1)) {
+        const size_t end = ptx.find(".entry ", begin + 1);
+        for (size_t at = ptx.find("add.rn.f32", begin); at < end; at = ptx.find("add.rn.f32", at))
+            ptx.replace(at, 3, "sub");
+    }
+    return ptx;
+}
+
+bool hangs(const Kernel& kernel) { return !text("EMULATED_HANG").empty() && kernel.name.starts_with(text("EMULATED_HANG")); }
+
+void waitForever()
+{
+    for (;;)
+        pause();
 }
 
 } // namespace
@@ -273,7 +297,7 @@ DRIVER cuModuleLoadData(CUmodule* module, const void* image)
         ptx += CUBIN_HEADER;
     } else if (const CUresult result = compile(ptx))
         return result;
-    return inContext([&] { *module = &current->modules.emplace_back(CUmod_st { Module(ptx) }); });
+    return inContext([&] { *module = &current->modules.emplace_back(CUmod_st { Module(withWrongKernels(ptx)) }); });
 }
 
 DRIVER cuModuleGetFunction(CUfunction* function, CUmodule module, const char* name)
@@ -318,6 +342,8 @@ DRIVER cuLaunchKernel(CUfunction function, unsigned blocks, unsigned, unsigned, 
         current->device.profile.checkLaunch(launch);
         if (isFaultDue())
             current->stream.push_back([] { throw Error(Result::IllegalAddress, "injected fault"); });
+        if (hangs(launch.kernel))
+            current->stream.push_back(waitForever);
         current->stream.push_back([launch] { current->device.run(launch); });
     });
 }
