@@ -63,8 +63,10 @@ type JobOutcome struct {
 	CalibrationError float64  `json:"test_calibration_error,omitempty"`
 	Epochs           int      `json:"epochs,omitempty"`
 	BestEpoch        int      `json:"best_epoch,omitempty"`
-	TrainWorkers     int      `json:"train_workers,omitempty"` // number of workers that ran a training task
-	Stages           []string `json:"stages,omitempty"`        // names of the stages that ran, in the job's order
+	TrainWorkers     int      `json:"train_workers,omitempty"`         // number of workers that ran a training task
+	Stages           []string `json:"stages,omitempty"`                // names of the stages that ran, in the job's order
+	GPUStages        []string `json:"gpu_stages,omitempty"`            // names of the stages that had a GPU
+	TrainStarted     int64    `json:"train_started_unix_ms,omitempty"` // start of the train stage in the last run
 }
 
 // JobReport is the result of a JobBenchmark or a PipelineBenchmark.

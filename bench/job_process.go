@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -14,7 +15,8 @@ import (
 	"time"
 )
 
-// sandbox runs programs in a directory, without the user's environment variables, configuration files and logins.
+// sandbox runs programs in a directory, without the user's configuration files and logins. Of the user's environment
+// variables, the programs get only those that concern GPUs.
 type sandbox struct {
 	dir     string
 	threads int
@@ -26,9 +28,22 @@ func (s sandbox) command(ctx context.Context, program string, args ...string) *e
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir = s.dir
 	cmd.Env = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir, "GOMAXPROCS=" + strconv.Itoa(s.threads)}
+	cmd.Env = append(cmd.Env, gpuVariables(os.Environ())...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
+}
+
+// gpuVariables returns the entries of an environment that locate or configure the GPU driver, the emulated driver or the kernels.
+func gpuVariables(environment []string) (kept []string) {
+	for _, entry := range environment {
+		for _, prefix := range []string{"LD_LIBRARY_PATH=", "CUDA_", "COHORT_GPU_", "EMULATED_"} {
+			if strings.HasPrefix(entry, prefix) {
+				kept = append(kept, entry)
+			}
+		}
+	}
+	return kept
 }
 
 // output runs a program, and returns its standard output and its CPU time.
@@ -70,16 +85,20 @@ type devCluster struct {
 	stderr bytes.Buffer
 }
 
+// clusterDir is the data directory of a cluster, relative to its sandbox.
+const clusterDir = "cluster"
+
 // clusterStartLimit is how long a cluster may take to start.
 const clusterStartLimit = 2 * time.Minute
 
 // startDevCluster starts a cluster on a free loopback port. The caller must call stop. If this process is killed, the
-// cluster exits because its standard input closes.
-func startDevCluster(ctx context.Context, s sandbox, binary string, workers int) (*devCluster, error) {
+// cluster exits because its standard input closes. flags are further flags of "cohort dev".
+func startDevCluster(ctx context.Context, s sandbox, binary string, workers int, flags ...string) (*devCluster, error) {
 	running, kill := context.WithCancel(ctx)
 	c := &devCluster{kill: kill}
-	c.cmd = s.command(running, binary, "dev", "--workers", strconv.Itoa(workers), "--data-dir", "cluster", "--http", "127.0.0.1:0",
+	c.cmd = s.command(running, binary, "dev", "--workers", strconv.Itoa(workers), "--data-dir", clusterDir, "--http", "127.0.0.1:0",
 		"--until-eof", "--log", "error", "-o", "json", "--quiet")
+	c.cmd.Args = append(c.cmd.Args, flags...)
 	c.cmd.Stderr = &c.stderr
 	_, inErr := c.cmd.StdinPipe() // stays open until Wait
 	stdout, outErr := c.cmd.StdoutPipe()

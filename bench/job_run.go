@@ -40,7 +40,17 @@ type finishedStage struct {
 	Started  int64 `json:"started_ms"`
 	Ended    int64 `json:"ended_ms"`
 	Outputs  map[string]string
-	TaskList []struct{ Node string } `json:"task_list"`
+	TaskList []finishedTask `json:"task_list"`
+}
+
+type finishedTask struct {
+	Node    string
+	Granted wire.Resources // for the last attempt
+}
+
+// usedGPU reports whether a task of the stage had a GPU.
+func (s finishedStage) usedGPU() bool {
+	return slices.ContainsFunc(s.TaskList, func(t finishedTask) bool { return t.Granted.GPUs.First() != wire.NoGPU })
 }
 
 // workers returns the number of workers that ran a task of the stage.

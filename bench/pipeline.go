@@ -24,6 +24,12 @@ type PipelineBenchmark struct {
 	Kind         string // the value of model.kind; if empty, rekt
 	Epochs       int    // the value of train.epochs; with 0, training chooses its length
 	TrainWorkers int    // the exact number of workers that train; with 0, train.workers has its default
+
+	Overrides []string // KEY=VALUE settings of the job file, as for "cohort job run --set"
+	Exec      []string // programs that exec stages may run
+	// KernelCache is an optional directory in which the workers of all runs keep their compiled GPU kernels. It shortens
+	// only the clusters' startup, because a starting worker compiles the kernels when it checks its GPUs.
+	KernelCache string
 }
 
 // pipelineFile is the benchmark's job file, without its model, data and train sections. The thresholds for data quality,
@@ -73,16 +79,19 @@ func (b PipelineBenchmark) pipelineRunner(binary string, cores int) func(context
 		if err := os.WriteFile(filepath.Join(s.dir, "job.yaml"), b.jobFile(), 0o600); err != nil {
 			return nil, JobOutcome{}, err
 		}
-		cluster, err := startDevCluster(ctx, s, binary, b.Workers)
+		cluster, err := b.startCluster(ctx, s, binary)
 		if err != nil {
 			return nil, JobOutcome{}, fmt.Errorf("start a cluster: %w", err)
 		}
 		run := pipelineRun{cores: cores}
 		stopMemory := samplePeakMemory(cluster.pid)
 		stopCPU := sampleCPUTime(cluster.pid)
-		start := time.Now()
-		run.job, run.clientCPU, err = runUntilPrediction(ctx, s, binary, cluster.addr)
-		run.total = time.Since(start)
+		err = whileGPUsWork(ctx, cluster.addr, func(ctx context.Context) (err error) {
+			start := time.Now()
+			run.job, run.clientCPU, err = b.runUntilPrediction(ctx, s, binary, cluster.addr)
+			run.total = time.Since(start)
+			return err
+		})
 		run.cpu = stopCPU()
 		run.peaks = stopMemory()
 		clusterCPU, clusterErr := cluster.stop()
@@ -94,10 +103,30 @@ func (b PipelineBenchmark) pipelineRunner(binary string, cores int) func(context
 	}
 }
 
+// startCluster returns when the workers have checked their GPUs and registered.
+func (b PipelineBenchmark) startCluster(ctx context.Context, s sandbox, binary string) (*devCluster, error) {
+	if b.KernelCache != "" {
+		if err := linkKernelCache(b.KernelCache, filepath.Join(s.dir, clusterDir), b.Workers); err != nil {
+			return nil, fmt.Errorf("link the kernel cache: %w", err)
+		}
+	}
+	return startDevCluster(ctx, s, binary, b.Workers, repeatFlag("--exec", b.Exec)...)
+}
+
+func repeatFlag(flag string, values []string) (args []string) {
+	for _, value := range values {
+		args = append(args, flag, value)
+	}
+	return args
+}
+
 // runUntilPrediction runs the job to its end, and then requests one prediction. It returns the job and the client's CPU
 // time.
-func runUntilPrediction(ctx context.Context, s sandbox, binary, addr string) (job finishedJob, cpu time.Duration, err error) {
-	out, cpu, err := s.output(ctx, binary, jobRunArguments(addr)...)
+func (b PipelineBenchmark) runUntilPrediction(
+	ctx context.Context, s sandbox, binary, addr string,
+) (job finishedJob, cpu time.Duration, err error) {
+	args := append(jobRunArguments(addr), repeatFlag("--set", b.Overrides)...)
+	out, cpu, err := s.output(ctx, binary, args...)
 	if err != nil {
 		return job, 0, fmt.Errorf("run the job: %w", err)
 	}

@@ -107,7 +107,7 @@ func TestPipelineBenchmark_TrainsTheGivenKind(t *testing.T) {
 }
 
 func TestFinishedStage_CountsDistinctWorkers(t *testing.T) {
-	s := finishedStage{TaskList: []struct{ Node string }{{"a"}, {"b"}, {"a"}, {""}}}
+	s := finishedStage{TaskList: []finishedTask{{Node: "a"}, {Node: "b"}, {Node: "a"}, {}}}
 	if got := s.workers(); got != 2 {
 		t.Errorf("workers = %d, want 2", got)
 	}

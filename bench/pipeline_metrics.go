@@ -42,9 +42,13 @@ func (r pipelineRun) outcome() JobOutcome {
 		Answers: result.Data.Answers, Dataset: r.job.stage("validate").Outputs["dataset"], Shards: r.job.stage("shard").Outputs["shards"],
 		Weights: result.Weights, TestAUC: result.Test.AUC, CalibrationError: result.Test.Calibration,
 		Epochs: result.Epochs, BestEpoch: result.BestEpoch, TrainWorkers: r.job.stage("train").workers(),
+		TrainStarted: r.job.stage("train").Started,
 	}
 	for _, s := range r.stages() {
 		o.Stages = append(o.Stages, s.Name)
+		if s.usedGPU() {
+			o.GPUStages = append(o.GPUStages, s.Name)
+		}
 	}
 	return o
 }

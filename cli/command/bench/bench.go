@@ -31,7 +31,8 @@ func (p *program) benchCommand() *cli.Command {
 		p.benchServeCommand(), p.benchSecureCommand(),
 	)
 	forContributors := session.InCategory("Benchmarks for contributors",
-		p.benchKernelsCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchPeersCommand(),
+		p.benchStepCommand(), p.benchKernelsCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(),
+		p.benchPeersCommand(),
 	)
 	return &cli.Command{
 		Name: "bench", Usage: "run performance benchmarks on your cluster or on this machine", HideHelp: true,

@@ -23,14 +23,21 @@ func (p *program) benchPipelineCommand() *cli.Command {
 		&cli.IntFlag{Name: "count", Value: 1, Usage: "run each program `N` times in alternation, and print medians"},
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each program"},
 		&cli.IntFlag{Name: "workers", Value: 2, Usage: "start the cluster with `N` workers; if you set this flag, all of them train"},
+		&cli.StringSliceFlag{Name: "override", Usage: "override a key of the pipeline with `KEY=VALUE`, such as train.gpu=1 (repeatable)"},
+		&cli.StringSliceFlag{Name: "exec", Usage: "allow the \"exec\" stages of an override to run the program at `PATH` (repeatable)"},
+		&cli.StringFlag{Name: "kernel-cache", Usage: "keep compiled GPU kernels in `DIR`, so that later clusters start sooner"},
 	}
 	flags = append(flags, eventsFlags("instead of simulated students, use")...)
 	c := p.CommandWithFormats("pipeline", "", "benchmark a default pipeline, from an event log to the first prediction",
 		flags, p.benchPipeline, "table", "lines", "json")
 	c.Description = `Starts a temporary "cohort dev" cluster, runs a pipeline that trains, registers and deploys a
 model with default settings, and then requests one prediction. The thresholds for data quality, AUC
-and accuracy are off. Each run has a new cluster, which does not use your configuration or
-environment variables. The default log has 2.5 million answers.
+and accuracy are off. Each run has a new cluster, which does not use your configuration. The default
+log has 2.5 million answers.
+
+The cluster gets only the environment variables LD_LIBRARY_PATH, CUDA_* and COHORT_GPU_*. Its
+startup, which compiles the GPU kernels and checks the GPUs, is not timed. The command fails if a
+worker suspends a GPU.
 
 Without --workers, the cluster has two workers, and the model trains on one worker, as in a default
 job. With --workers N, the model trains on N workers, which share this machine's threads.
@@ -52,7 +59,10 @@ func (p *program) benchPipeline(c *cli.Context) error {
 		return exitcode.Usagef("--kind %q is unknown, want dkt or rekt", kind)
 	}
 	run := func(ctx context.Context, b bench.JobBenchmark, r *bench.JobReport) error {
-		pipeline := bench.PipelineBenchmark{JobBenchmark: b, Kind: kind, Epochs: epochs}
+		pipeline := bench.PipelineBenchmark{
+			JobBenchmark: b, Kind: kind, Epochs: epochs,
+			Overrides: c.StringSlice("override"), Exec: c.StringSlice("exec"), KernelCache: c.String("kernel-cache"),
+		}
 		if c.IsSet("workers") {
 			pipeline.TrainWorkers = b.Workers
 		}
