@@ -20,10 +20,14 @@ import (
 )
 
 // TestMain makes the test binary act as a fake competitor (see Peer) if PEER_LOSS is set. The fake responds to each
-// command with the loss from that variable. fakeReKTPeerArgument selects the fake competitor of a ReKTRace.
+// command with the loss from that variable. fakeReKTPeerArgument and fakeGPUPeerArgument select the fake competitors of
+// a ReKTRace and a GPURace.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == fakeReKTPeerArgument {
 		os.Exit(runFakeReKTPeer(os.Args[2], os.Args[3]))
+	}
+	if len(os.Args) > 1 && os.Args[1] == fakeGPUPeerArgument {
+		os.Exit(runFakeGPUPeer(os.Args[2]))
 	}
 	if dense, epoch, ok := strings.Cut(os.Getenv("PEER_LOSS"), " "); ok {
 		_, _ = fmt.Fprintln(os.Stdout, "a fake")

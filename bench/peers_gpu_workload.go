@@ -19,12 +19,13 @@ const (
 )
 
 // Steps are timed in an uninterrupted run. Its first warmupSteps steps are not timed: they upload the weights and raise
-// the clock of an idle GPU. Small batches of rekt vary more, so they get more steps, up to gpuReKTSequences sequences.
+// the clock of an idle GPU.
+const warmupSteps = 4
+
+// The batches of rekt vary in length, so batches of up to smallReKTBatch sequences get smallBatchFactor times as many steps.
 const (
-	warmupSteps      = 4
-	timedSteps       = 20
-	maxGPUReKTSteps  = 64
-	gpuReKTSequences = 2048
+	smallReKTBatch   = 64
+	smallBatchFactor = 3
 )
 
 // GPUWorkload is one event of a GPURace at one batch size.
@@ -34,8 +35,8 @@ type GPUWorkload struct {
 	seqs  []kernels.Sequence // the training sequences, in the epoch's order
 }
 
-// DKTWorkloads returns a workload of steps and a workload of the given epoch for each batch size.
-func DKTWorkloads(e Epoch, batches []int) ([]GPUWorkload, error) {
+// DKTWorkloads returns two workloads for each batch size: timedSteps steps, and the given epoch.
+func DKTWorkloads(e Epoch, batches []int, timedSteps int) ([]GPUWorkload, error) {
 	var steps, epochs []GPUWorkload
 	for _, batch := range batches {
 		dense, err := NewEpoch(Load{Shape: e.Config.Shape, Batch: batch, Steps: 200}, (warmupSteps+timedSteps)*batch)
@@ -49,15 +50,18 @@ func DKTWorkloads(e Epoch, batches []int) ([]GPUWorkload, error) {
 	return append(steps, epochs...), nil
 }
 
-// ReKTWorkloads returns a workload of steps on the load's sequences for each batch size.
-func ReKTWorkloads(l Load, batches []int) ([]GPUWorkload, error) {
+// ReKTWorkloads returns a workload of at least timedSteps steps on the load's sequences for each batch size.
+func ReKTWorkloads(l Load, batches []int, timedSteps int) ([]GPUWorkload, error) {
 	if err := l.Shape.Check(); err != nil {
 		return nil, err
 	}
 	var all []GPUWorkload
 	for _, batch := range batches {
-		steps := warmupSteps + min(max(gpuReKTSequences/batch, timedSteps), maxGPUReKTSteps)
-		e, err := newReKTEpoch(l, steps*batch)
+		steps := timedSteps
+		if batch <= smallReKTBatch {
+			steps *= smallBatchFactor
+		}
+		e, err := newReKTEpoch(l, max(warmupSteps+steps, checkedSteps)*batch)
 		if err != nil {
 			return nil, err
 		}

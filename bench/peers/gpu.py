@@ -9,6 +9,8 @@ check  runs the first steps of rekt without dropout, and writes their results to
 
 A request that fails prints {"error"}. A CUDA error can make a process unusable, so the requests run in a child process,
 which is replaced after a failure. The child is a fork, because importing PyTorch takes seconds.
+
+The GPU peers must also run on Python 3.12, which many GPU machines have.
 """
 
 import gc
@@ -115,7 +117,7 @@ class Child:
         try:
             self.connection.send(text)
             return json.loads(self.connection.recv())
-        except (EOFError, OSError):
+        except (EOFError, OSError):  # fmt: skip
             self.process.join()
         if self.process.exitcode == -signal.SIGALRM:
             return {"error": f"PyTorch did not finish within {GPU_REQUEST_SECONDS} seconds"}

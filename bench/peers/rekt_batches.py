@@ -11,7 +11,7 @@ import numpy as np
 import torch
 from numpy.typing import NDArray
 
-Ints = NDArray[np.int64]
+type Ints = NDArray[np.int64]
 
 # The columns of answers.i32.
 WINDOW, SKILL, ITEM, RIGHT, HIDDEN = range(5)

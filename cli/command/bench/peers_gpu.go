@@ -16,6 +16,12 @@ const gpuPeersLegend = "The times are milliseconds per step or per epoch. SPEEDU
 	"with its range over the runs. A speedup above 1 means that cohort is faster. A star marks the fastest peer; " +
 	"for cohort in fp32, only fp32 and tf32 count. The losses show that both train the same model."
 
+// The number of timed steps in a run. A rehearsal has few, because most CPUs emulate fp16 and bf16 slowly.
+const (
+	timedGPUSteps  = 20
+	rehearsedSteps = 2
+)
+
 // benchGPUPeers runs "bench peers" with --gpu or --rehearse.
 func (p *program) benchGPUPeers(c *cli.Context) error {
 	workloads, about, err := p.gpuWorkloads(c)
@@ -61,13 +67,17 @@ func (p *program) gpuWorkloads(c *cli.Context) ([]bench.GPUWorkload, caption, er
 		const subject = "Training speed of cohort and PyTorch for a %s model with hidden size %d; cohort runs %s"
 		return caption{subject: fmt.Sprintf(subject, c.String("kind"), hidden, device), data: data}
 	}
+	steps := timedGPUSteps
+	if c.Bool("rehearse") {
+		steps = rehearsedSteps
+	}
 	data := describeEvents(c, "simulated students")
 	if c.String("kind") == jobfile.ReKT {
 		race, err := p.newReKTRace(c)
 		if err != nil {
 			return nil, caption{}, err
 		}
-		workloads, err := bench.ReKTWorkloads(race.Load, race.Batches)
+		workloads, err := bench.ReKTWorkloads(race.Load, race.Batches, steps)
 		return workloads, describe(race.Load.Shape.Hidden, data), err
 	}
 	batches, err := sizesOf(c, "batch")
@@ -78,7 +88,7 @@ func (p *program) gpuWorkloads(c *cli.Context) ([]bench.GPUWorkload, caption, er
 	if err != nil {
 		return nil, caption{}, err
 	}
-	workloads, err := bench.DKTWorkloads(race.Epoch, batches)
+	workloads, err := bench.DKTWorkloads(race.Epoch, batches, steps)
 	return workloads, describe(c.Int("hidden"), describeDKTData(race.Epoch, data)), err
 }
 
