@@ -33,7 +33,7 @@ type plainBatch struct {
 func (r *Reader) canUseFastPath() bool {
 	c := &r.c
 	names := &r.names
-	hasRowCallback := r.Reject != nil || r.Rows != nil || r.Answer != nil || r.visit != nil
+	hasRowCallback := r.Files != nil || r.Answer != nil || r.visit != nil
 	if r.EmitColumns == nil || hasRowCallback || r.Rules.Before(schema.TimeRules) {
 		return false
 	}
@@ -176,7 +176,7 @@ func (r *Reader) takePlain(from int) (int, error) {
 		r.noteSkillNames(name, at)
 	}
 
-	r.Stats.Rows += int64(n)
+	r.countRows(int64(n))
 	r.Stats.Kept += int64(n)
 	r.surveyPlain(from, n)
 	return n, r.EmitColumns(e)

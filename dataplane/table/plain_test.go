@@ -150,6 +150,55 @@ func TestReader_SurveysSmallFilesOnFastPath(t *testing.T) {
 	}
 }
 
+func TestReader_RejectsRowsAndReportsProgressOnFastPath(t *testing.T) {
+	t.Parallel()
+	const rows, invalidRow = 45_000, 30_000
+	var text strings.Builder
+	text.WriteString("id,user,item,skill,right,at\n")
+	for k := range rows {
+		right := "1"
+		if k == invalidRow {
+			right = "perhaps"
+		}
+		fmt.Fprintf(&text, "%d,%d,%d,%d,%s,%d\n", k, k/50, k%5, k%3, right, k)
+	}
+	type result struct {
+		Stats    table.Stats
+		Rejects  []lake.Reject
+		Progress []int64
+	}
+	scan := func(emitColumns func(*lake.EventColumns) error) (found result) {
+		r := tabletest.Collect(new([]dataplane.Event))
+		r.Mapper = table.NewMapper(tabletest.Columns(), mask.New(nil), table.Bounds{})
+		r.EmitColumns = emitColumns
+		r.DatesUnusable = true
+		r.Rows = func(rows int64) { found.Progress = append(found.Progress, rows) }
+		r.Reject = func(row lake.Reject) error {
+			found.Rejects = append(found.Rejects, row)
+			return nil
+		}
+		if err := table.ScanFile(t.Context(), tabletest.TextFile("log.csv", text.String()), r); err != nil {
+			t.Fatal(err)
+		}
+		found.Stats = r.Stats
+		return found
+	}
+	fast := 0
+	got := scan(func(c *lake.EventColumns) error {
+		fast += len(c.Time)
+		return nil
+	})
+	if d := cmp.Diff(scan(nil), got); d != "" {
+		t.Errorf("result (-rows +columns):\n%s", d)
+	}
+	if len(got.Rejects) != 1 {
+		t.Errorf("got the rejected rows %v, want one", got.Rejects)
+	}
+	if want := rows - 1024 - 1; fast != want { // the survey reads the first rows
+		t.Errorf("got %d events in columns, want %d", fast, want)
+	}
+}
+
 func FuzzReader_ColumnsAgreeWithRows(f *testing.F) {
 	for k, text := range []string{
 		"", "0", "12", "12.0", "-1", "1e15", "1e+05", "1.2E+15", "0.5", "NA", "null", "N/A", " 1", "1 ", "a  b", "a\tb", "a\x1fb", "guest", "erased",

@@ -134,10 +134,13 @@ func (r *Reader) beginFile(name string) {
 	}
 }
 
-func (r *Reader) countRow() {
-	r.Stats.Rows++
-	if r.Rows != nil && r.Stats.Rows%reportRows == 0 {
-		r.Rows(r.Stats.Rows)
+func (r *Reader) countRow() { r.countRows(1) }
+
+// countRows counts n rows, and reports progress if their total reaches another multiple of reportRows.
+func (r *Reader) countRows(n int64) {
+	r.Stats.Rows += n
+	if r.Rows != nil && r.Stats.Rows%reportRows < n {
+		r.Rows(r.Stats.Rows - r.Stats.Rows%reportRows)
 	}
 }
 
