@@ -7,6 +7,9 @@ const sequencesPerThread = 4
 // stepDemand returns the number of threads that a member can use for a step of the given number of sequences. A fast member
 // may get more than an even share of the step.
 func (m Member) stepDemand(sequences int) int {
+	if m.OnGPU {
+		return 1
+	}
 	own := min(sequences, 2*sequences/m.Size)
 	return max(own/sequencesPerThread, 1)
 }

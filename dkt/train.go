@@ -46,6 +46,7 @@ type Member struct {
 	// Threads is called before each step and each part of a validation, with the number of threads that this work can use. It
 	// may change the Network's threads, and returns their number, which the trainer then uses too. It may be nil.
 	Threads func(demand int) int
+	OnGPU   bool // a step then needs one thread, but a validation can still use more
 }
 
 // Partition divides a step's sequences among the members and returns each rank's indices into seqs. All members must

@@ -16,8 +16,8 @@ func ThreadBytes(s kernels.Shape, m jobfile.ModelSpec, window int) int64 {
 	return kind.Describe().ThreadBytes(s, m, windowsOf(kind, window)*window)
 }
 
-// useThreads gives the engine as many threads as the task may use now, but at most demand, and returns their number. A task
-// on a GPU borrows no cores.
+// useThreads gives the engine as many threads as the task may use now, but at most demand, and returns their number. On a GPU,
+// only the work outside the engine uses the threads.
 func (j *Job) useThreads(demand int) int {
 	return j.resizeEngine(demand, j.env.Memory.MaxThreads(j.threadBytes))
 }
@@ -27,8 +27,11 @@ func (j *Job) returnThreads() { j.resizeEngine(1, 1) }
 
 // resizeEngine implements useThreads. Afterwards, at most affordable threads have scratch memory.
 func (j *Job) resizeEngine(demand, affordable int) int {
+	if j.isOnGPU() {
+		return j.env.Threads(demand) // these threads need no scratch memory
+	}
 	engine, isResizable := j.engine.(model.Resizable)
-	if !isResizable || j.engine.Path() == model.PathGPU {
+	if !isResizable {
 		return j.env.Threads(min(demand, j.env.Cores))
 	}
 	threads := j.env.Threads(min(demand, affordable))

@@ -68,9 +68,6 @@ func trainCrowded(t *testing.T, s wire.TrainSettings, path cpu.Path) (weights st
 	if errs[0] != nil {
 		t.Fatal(errs[0])
 	}
-	if path == model.PathGPU && r.share.Cores() != 1 {
-		t.Errorf("the task on a GPU has %d cores, want 1", r.share.Cores())
-	}
 	return trained.st.BestHash, slices.Sorted(maps.Keys(engine.used))
 }
 
@@ -96,10 +93,50 @@ func TestTrain_GivesTheUsualHashWhileItsThreadsChange(t *testing.T) {
 	}
 }
 
-func TestTrain_BorrowsNoCoresOnAGPU(t *testing.T) {
+func TestTrain_NeverResizesTheEngineOfAGPU(t *testing.T) {
 	t.Parallel()
 	if _, threads := trainCrowded(t, traintest.Settings(), model.PathGPU); !slices.Equal(threads, []int{0}) {
 		t.Errorf("got the threads %v, want the engine never to be resized", threads)
+	}
+}
+
+// borrowingEngine claims to be on a GPU, and records the most cores that its task had during a step and during a validation.
+type borrowingEngine struct {
+	model.Engine
+	share                *cores.Share
+	inStep, inValidation int
+}
+
+func (*borrowingEngine) Path() cpu.Path { return model.PathGPU }
+
+func (e *borrowingEngine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, lazy bool) error {
+	e.inStep = max(e.inStep, e.share.Cores())
+	return e.Engine.Update(p, m, v, a, lazy)
+}
+
+func (e *borrowingEngine) Logits(seqs []kernels.Sequence, z [][]float32) error {
+	e.inValidation = max(e.inValidation, e.share.Cores())
+	return e.Engine.Logits(seqs, z)
+}
+
+func TestTrain_BorrowsCoresOnAGPUOnlyToValidate(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, traintest.NewStudents(120))
+	r.share = cores.NewPool(16).Reserve(1, 0)
+	engine := &borrowingEngine{share: r.share}
+	errs := r.runChanged(traintest.Settings(), func(_ int, m *member) {
+		engine.Engine = m.j.engine
+		m.j.engine = engine
+		m.j.hasCheckedGPU = true // the check computes a step on all cores
+	})
+	if errs[0] != nil {
+		t.Fatal(errs[0])
+	}
+	if engine.inStep != 1 {
+		t.Errorf("a step had %d cores, want 1", engine.inStep)
+	}
+	if engine.inValidation < 2 {
+		t.Errorf("a validation had %d cores, want several", engine.inValidation)
 	}
 }
 
