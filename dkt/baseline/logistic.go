@@ -90,12 +90,11 @@ func (o Options) budget() int64 { return max(minUpdates, updatesPerWeight*int64(
 func (m regression) fit(train *sequence.Set, w *walk, budget int64) (updates int64) {
 	answers := train.Answers()
 	planned := min(max(budget, answers), maxPasses*answers)
-	reader := train.NewReader()
 	var mean average
 	nextSample := planned - planned/4
 	for pass := uint32(0); updates < planned; pass++ {
-		for _, at := range train.Order(w.o.Seed, pass) {
-			updates += m.learn(reader.At(int(at)), w)
+		for s := range train.ReadAhead(train.Order(w.o.Seed, pass)) {
+			updates += m.learn(s, w)
 			if planned < maxPasses*answers && updates >= nextSample {
 				mean.add(m)
 				nextSample = updates + planned/4/averageSamples

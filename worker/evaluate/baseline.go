@@ -41,7 +41,8 @@ func (c *comparison) addBaselines(ctx context.Context, p *team.Plan, answers *la
 	sets := sync.OnceValue(func() plainSets { return c.plainSets(answers) })
 	skills := len(c.data.Skills)
 	fitted := func() *starterSums { return fitStarter(sets().training, skills) }
-	if c.team != nil {
+	isLogisticFitted := c.a.Stage.Inputs[logistic] != ""
+	if c.team != nil || isLogisticFitted { // otherwise the starter is fitted beside the regression, which takes longer
 		sums, err := c.fitStarterInParts(ctx, sets().training)
 		if err != nil {
 			return nil, err
@@ -49,7 +50,7 @@ func (c *comparison) addBaselines(ctx context.Context, p *team.Plan, answers *la
 		fitted = func() *starterSums { return sums }
 	}
 	cost := costOfLogistic
-	if c.a.Stage.Inputs[logistic] != "" {
+	if isLogisticFitted {
 		cost = costOfScoring
 	}
 	team.AddPart(p, cost, &b.logistic, func() (metric.Binary, error) { return c.measureLogistic(ctx, sets()) })

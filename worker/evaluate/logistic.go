@@ -12,6 +12,7 @@ import (
 	"cohort/dkt/sequence"
 	"cohort/worker/model"
 	"cohort/worker/task"
+	"cohort/worker/team"
 	"cohort/worker/train"
 )
 
@@ -32,20 +33,44 @@ func FitBaseline(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	if err != nil {
 		return r, err
 	}
-	answers, err := readAnswers(ctx, env, data)
-	if err != nil {
+	c := &comparison{env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, data: data, test: data.Parts[sequence.Test]}
+	return c.storeFits(ctx)
+}
+
+// storeFits stores the outputs of FitBaseline. The fits run side by side if the worker has an idle core.
+func (c *comparison) storeFits(ctx context.Context) (r wire.TaskResult, err error) {
+	var p team.Plan
+	var logisticHash, curriculumHash string
+	team.AddPart(&p, costOfLogistic, &logisticHash, func() (string, error) { return c.storeLogistic(ctx) })
+	threads := c.env.Threads(1) // returns the cores that loading the data has borrowed
+	if dataset := c.a.Stage.Inputs["dataset"]; dataset != "" {
+		threads = c.env.Threads(2)
+		team.AddPart(&p, 1, &curriculumHash, func() (string, error) {
+			defer c.env.Threads(1) // returns the borrowed core, because the regression takes longer
+			return storeCurriculum(ctx, c.env.Blobs, dataset)
+		})
+	}
+	if err := c.team.Run(ctx, threads, &p); err != nil {
 		return r, err
 	}
-	c := &comparison{env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, data: data, test: data.Parts[sequence.Test]}
-	hash, err := lake.Write(ctx, env.Blobs, c.fitLogistic(c.plainSets(answers)).Encode())
+	r.Outputs = map[string]string{logistic: logisticHash}
+	if curriculumHash != "" {
+		r.Outputs[curriculumFile] = curriculumHash
+	}
+	return r, nil
+}
+
+// storeLogistic fits the logistic regression, and returns the hash of its file.
+func (c *comparison) storeLogistic(ctx context.Context) (hash string, err error) {
+	answers, err := readAnswers(ctx, c.env, c.data)
 	if err != nil {
-		return r, fmt.Errorf("store the logistic regression: %w", err)
+		return "", err
 	}
-	r.Outputs = map[string]string{logistic: hash}
-	if dataset := a.Stage.Inputs["dataset"]; dataset != "" {
-		r.Outputs[curriculumFile], err = storeCurriculum(ctx, env.Blobs, dataset)
+	hash, err = lake.Write(ctx, c.env.Blobs, c.fitLogistic(c.plainSets(answers)).Encode())
+	if err != nil {
+		return "", fmt.Errorf("store the logistic regression: %w", err)
 	}
-	return r, err
+	return hash, nil
 }
 
 func (c *comparison) fitLogistic(sets plainSets) *baseline.Fitted {

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/stagekind"
+	"cohort/worker/cores"
 	"cohort/worker/train/traintest"
 )
 
@@ -71,5 +72,28 @@ func TestFitBaseline_GivesRegisterTheSameCurriculum(t *testing.T) {
 	}
 	if got := blobs.reads[a.Stage.Inputs["dataset"]]; got != 0 {
 		t.Errorf("the dataset was read %d times, want 0", got)
+	}
+}
+
+func TestFitBaseline_ReturnsTheCoreThatItBorrows(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, nil)
+	run := runTimed(r, timedLog(30, byAbility), rektModel, nil)
+	a := run.assign(r, timedStage(r, rektModel, stagekind.Evaluate), nil)
+	env := timedEnv(r)
+	want, err := FitBaseline(t.Context(), env, a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	env.Share = cores.NewPool(4).Reserve(1, 0)
+	got, err := FitBaseline(t.Context(), env, a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("result (-one core +several cores):\n%s", diff)
+	}
+	if held := env.Share.Cores(); held != 1 {
+		t.Errorf("the task ended with %d cores, want 1", held)
 	}
 }

@@ -9,11 +9,15 @@ import (
 	"cohort/worker/team"
 )
 
-// fitStarterInParts divides fitStarter among the team. A student's ratings do not depend on other students, and the sums are in
-// fixed point, so the result is the same.
+// fitStarterInParts divides fitStarter among the team, or among a lone task's threads. A student's ratings do not depend on other
+// students, and the sums are in fixed point, so the result is the same.
 func (c *comparison) fitStarterInParts(ctx context.Context, training *sequence.Set) (*starterSums, error) {
 	var p team.Plan
-	parts := make([]starterSums, c.team.MaxSize())
+	count := max(c.threads(), 1)
+	if c.team != nil {
+		count = c.team.MaxSize()
+	}
+	parts := make([]starterSums, count)
 	for k := range parts {
 		team.AddPart(&p, 1, &parts[k], func() (starterSums, error) {
 			from := nextStudent(training, k*training.Len()/len(parts))

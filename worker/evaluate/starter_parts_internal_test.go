@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/cores"
 	"cohort/worker/task"
 	"cohort/worker/team"
 	"cohort/worker/team/teamtest"
@@ -40,6 +41,11 @@ func TestFitStarterInParts_GivesTheSumsOfOnePass(t *testing.T) {
 	const members = 3
 	a := r.assignment(0, traintest.Settings())
 	traintest.SetKind(&a, stagekind.Evaluate)
+	alone := r.env(0)
+	alone.Share = cores.NewPool(members).Reserve(1, 0)
+	if _, err := fit(t.Context(), alone, a); err != nil {
+		t.Errorf("lone task: %v", err)
+	}
 	running := teamtest.StartTeam(t, members, r.env(0), a, fit)
 	for rank := range members {
 		if _, err := running.Wait(rank); err != nil {

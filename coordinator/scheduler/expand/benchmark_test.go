@@ -59,7 +59,7 @@ func TestBenchmarkStages_AreUncachedAndConfined(t *testing.T) {
 		},
 		"one GPU": {
 			request: wire.BenchmarkRequest{Input: "read", Workers: 1, GPU: "1"},
-			want:    map[string]int{"extract": 0, "validate": 1, "features": 1, "shard": 1, "train": 0, "evaluate": 1},
+			want:    map[string]int{"extract": 0, "validate": 1, "features": 1, "shard": 1, "train": 0, "baseline": 1, "evaluate": 1},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
