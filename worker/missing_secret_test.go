@@ -27,15 +27,13 @@ func TestTask_IsRetriedIfItsWorkerLacksASecret(t *testing.T) {
 	}
 	t.Setenv("BAO_TOKEN_FILE", token)
 	for name, test := range map[string]struct {
-		level int
-		key   string
-		want  wire.Cause
+		key  string
+		want wire.Cause
 	}{
-		"variable":          {featurelevel.RetriedSecrets, "env:COHORT_TEST_UNSET", wire.CauseTask},
-		"file":              {featurelevel.RetriedSecrets, "file:/no/such/key", wire.CauseTask},
-		"sealed Vault":      {featurelevel.RetriedSecrets, "vault:secret/mask#key", wire.CauseTask},
-		"not a reference":   {featurelevel.RetriedSecrets, "literal", wire.CauseFatal},
-		"during an upgrade": {featurelevel.RetriedSecrets - 1, "env:COHORT_TEST_UNSET", wire.CauseFatal},
+		"variable":        {"env:COHORT_TEST_UNSET", wire.CauseTask},
+		"file":            {"file:/no/such/key", wire.CauseTask},
+		"sealed Vault":    {"vault:secret/mask#key", wire.CauseTask},
+		"not a reference": {"literal", wire.CauseFatal},
 	} {
 		t.Run(name, func(t *testing.T) {
 			settings, err := json.Marshal(wire.ImportSettings{MaskKey: test.key})
@@ -47,7 +45,7 @@ func TestTask_IsRetriedIfItsWorkerLacksASecret(t *testing.T) {
 				defer closeNode(t, c, n)
 				c.update(func() {
 					c.assignments["job/import/0"] = wire.Assignment{
-						Level: test.level,
+						Level: featurelevel.Newest,
 						Task:  wire.Task{ID: "job/import/0", Status: wire.Running, Token: c.index + 1, Attempt: 1},
 						Stage: wire.Stage{Job: "job", Name: "import", Kind: stagekind.Import, Run: jobfile.Batch, Settings: settings},
 					}

@@ -13,7 +13,7 @@ import (
 
 // PreviousRelease is the commit that tests build as the previous release: the last commit before wire.FeatureLevel was
 // raised. A cluster can be downgraded to that release until the upgrade is finished.
-const PreviousRelease = "94ea898f4afe3b2976e34223d4a33637ae08c59c"
+const PreviousRelease = "0de7ff5ca3f597e0484c8c103404d4e3cf6222d8"
 
 // ErrNoHistory indicates that a commit is missing from this clone of the repository.
 var ErrNoHistory = errors.New("the commit is missing from this clone, which may be shallow")

@@ -11,8 +11,8 @@ type rule struct {
 	later   []string // the other values, newest first
 	field   func(s *Spec) *string
 	applies func(s *Spec) bool
-	// suitsNewest reports whether a job gets the newest value by default. The other jobs get the next older value. It may be nil.
-	suitsNewest func(s *Spec) bool
+	// current returns the default for a job. If it is nil, every job gets the newest value.
+	current func(s *Spec) string
 }
 
 // The values of model.forgetting.
@@ -35,6 +35,7 @@ const (
 
 // The values of train.batch_scaling. The comments describe rekt; see withBatchScalingApplied for dkt.
 const (
+	BatchScalingEarly = "early" // only for dkt: like BatchScalingLarge, but the patience is short from MediumLog answers on
 	BatchScalingLarge = "large" // like BatchScalingAuto, with batches four times as large and an optimizer tuned for them
 	BatchScalingAuto  = "auto"  // the default batch size and learning rate grow with the number of training answers
 	BatchScalingFixed = "fixed" // the default batch has at most 32 sequences
@@ -56,8 +57,8 @@ func allRules() []rule {
 			field: func(s *Spec) *string { return &s.Train.Length }, applies: hasLengthRule,
 		},
 		{
-			path: "train.batch_scaling", earlier: BatchScalingFixed, later: []string{BatchScalingLarge, BatchScalingAuto},
-			field: func(s *Spec) *string { return &s.Train.BatchScaling }, applies: hasBatchRule, suitsNewest: leavesRateAndBatchOpen,
+			path: "train.batch_scaling", earlier: BatchScalingFixed, later: []string{BatchScalingEarly, BatchScalingLarge, BatchScalingAuto},
+			field: func(s *Spec) *string { return &s.Train.BatchScaling }, applies: hasBatchRule, current: defaultBatchScaling,
 		},
 	}
 }
@@ -70,6 +71,33 @@ func hasBatchRule(s *Spec) bool {
 		return s.openKeys() != OpenKeys{} || s.Train.BatchScaling != ""
 	}
 	return kind.Rules && (s.Train.Batch == 0 || s.Train.BatchScaling != "")
+}
+
+// defaultBatchScaling returns the value of train.batch_scaling for a new job that omits the key.
+func defaultBatchScaling(s *Spec) string {
+	// With the schedule Falling, a file can set both values to 0. BatchScalingEarly would mistake them for open keys.
+	setsZeros := s.Train.Batch == 0 && s.Train.LR == 0
+	if s.openKeys().Patience && !setsZeros {
+		return BatchScalingEarly
+	}
+	return batchScalingByRate(s)
+}
+
+// batchScalingByRate returns the default of train.batch_scaling for a job that does not get BatchScalingEarly.
+func batchScalingByRate(s *Spec) string {
+	if leavesRateAndBatchOpen(s) {
+		return BatchScalingLarge
+	}
+	return BatchScalingAuto
+}
+
+// WithoutEarlyByDefault gives a job that omits train.batch_scaling a default other than BatchScalingEarly. A cluster needs that
+// below featurelevel.EarlyStopping.
+func (s Spec) WithoutEarlyByDefault() Spec {
+	if hasBatchRule(&s) {
+		s.Train.BatchScaling = cmp.Or(s.Train.BatchScaling, batchScalingByRate(&s))
+	}
+	return s
 }
 
 // leavesRateAndBatchOpen reports whether a job neither sets nor searches the learning rate and the batch size. A rate
@@ -87,8 +115,8 @@ func leavesRateAndBatchOpen(s *Spec) bool {
 // default has changed between releases, such as model.forgetting.
 func (s Spec) WithCurrentRules() Spec {
 	return s.withRules(func(r rule) string {
-		if r.suitsNewest != nil && !r.suitsNewest(&s) {
-			return r.later[1]
+		if r.current != nil {
+			return r.current(&s)
 		}
 		return r.later[0]
 	})
@@ -126,6 +154,8 @@ func (d *decoder) checkRules(s *Spec) {
 		case value == "" || d.bad["model.kind"]:
 		case !r.applies(s):
 			d.errorAt(r.path, "does not apply to this model; remove it, or set model.kind: %s", ReKT)
+		case r.path == BatchScalingPath && value == BatchScalingEarly && !s.Model.Describe().SizedDefaults:
+			d.errorAt(r.path, "%s does not apply to this model; remove it, or set model.kind: %s", value, DKT)
 		default:
 			d.oneOf(r.path, value, append(r.later, r.earlier)...)
 		}

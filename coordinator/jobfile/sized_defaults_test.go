@@ -1,6 +1,7 @@
 package jobfile_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -81,9 +82,56 @@ func TestForLogSize_ReplacesOnlyOpenDefaults(t *testing.T) {
 			t.Errorf("%q %q: a large log gets %+v, want %+v", c.keys, c.set, got, c.large)
 		}
 		small := sizedValuesOf(written, 0)
-		if got := sizedValuesOf(stored, 999_999); got != small {
+		if got := sizedValuesOf(stored, 99_999); got != small {
 			t.Errorf("%q %q: a small log gets %+v, want %+v", c.keys, c.set, got, small)
 		}
+	}
+}
+
+func TestForLogSize_ShortensOnlyThePatienceOnAMediumLog(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]sizedValues{
+		"":                              {64, 0.001, 3},
+		"train: {lr: 0.02}":             {64, 0.02, 3},
+		"train: {batch: 32}":            {32, 0.001, 3},
+		"train: {batch_scaling: early}": {64, 0.001, 3},
+		"train: {patience: 10}":         {64, 0.001, 10},
+		"train: {patience: 0}":          {64, 0.001, 0},
+		// Release 1.30 stored these values.
+		"train: {batch_scaling: large}": {64, 0.001, 10},
+		"train: {batch_scaling: auto}":  {64, 0.001, 10},
+		"train: {batch_scaling: fixed}": {64, 0.001, 10},
+	} {
+		stored := writeAndParse(t, parseDKTFile(t, keys).WithCurrentRules())
+		for _, answers := range []int64{100_000, 999_999} {
+			if got := sizedValuesOf(stored, answers); got != want {
+				t.Errorf("%q: %d answers get %+v, want %+v", keys, answers, got, want)
+			}
+		}
+	}
+}
+
+func TestWithoutEarlyByDefault_SelectsTheScalingByTheRate(t *testing.T) {
+	t.Parallel()
+	for keys, want := range map[string]string{
+		"":                               jobfile.BatchScalingLarge,
+		"train: {lr: 0.02}":              jobfile.BatchScalingAuto,
+		"train: {lr: 0.02, patience: 5}": "",
+		"train: {batch_scaling: early}":  jobfile.BatchScalingEarly,
+		"model: {kind: rekt}":            jobfile.BatchScalingLarge,
+	} {
+		if got := parseDKTFile(t, keys).WithoutEarlyByDefault().WithCurrentRules().Train.BatchScaling; got != want {
+			t.Errorf("%q: train.batch_scaling = %q, want %q", keys, got, want)
+		}
+	}
+}
+
+func TestParseSpec_RefusesEarlyScalingForReKT(t *testing.T) {
+	t.Parallel()
+	const file = "name: j\ndata: {events: e.csv}\nmodel: {kind: rekt}\ntrain: {batch_scaling: early}"
+	_, err := jobfile.ParseSpec("job.yaml", []byte(file))
+	if err == nil || !strings.Contains(err.Error(), "train.batch_scaling") {
+		t.Errorf("got the error %v, want an error for train.batch_scaling", err)
 	}
 }
 
@@ -121,7 +169,6 @@ func TestChangedModelSettings_OmitsOpenDefaults(t *testing.T) {
 	}
 }
 
-// A cluster below featurelevel.SizedDKT would refuse the key.
 func TestWithEarlierRules_AddsNoBatchScalingToDKT(t *testing.T) {
 	t.Parallel()
 	if got := parseDKTFile(t, "").WithEarlierRules().Train.BatchScaling; got != "" {

@@ -97,6 +97,7 @@ var (
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.MasteryEvidence,
 			featurelevel.UnmetTargets, featurelevel.LastingMemory, featurelevel.ScaledLength, featurelevel.LastingDKT,
+			featurelevel.EarlyStopping,
 		},
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
@@ -122,6 +123,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.CheckedSplits,
+			featurelevel.EarlyStopping,
 		},
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},

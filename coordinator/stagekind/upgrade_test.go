@@ -17,6 +17,8 @@ func TestVersionAt_RisesWhereOldWorkersLackRules(t *testing.T) {
 		stagekind.Promote:  featurelevel.OrderedReleases,
 		stagekind.Test:     featurelevel.SmallFolds,
 		stagekind.Cross:    featurelevel.SmallFolds,
+		stagekind.Train:    featurelevel.EarlyStopping,
+		stagekind.Trial:    featurelevel.EarlyStopping,
 	} {
 		before := stagekind.VersionAt(kind, level-1)
 		if got := stagekind.VersionAt(kind, level); got <= before {

@@ -117,6 +117,9 @@ func TestFindChangedSettings_IgnoresDKTDefaultsOfAnotherLogSize(t *testing.T) {
 		"few long sequences":     {production: settings(large, 64, 0.001, 3), candidate: open},
 		"an earlier release":     {production: settings("", 64, 0.001, 10), candidate: open},
 		"a rate that is removed": {production: settings(auto, 64, 0.02, 10), candidate: open, want: []string{"train.lr"}},
+		"an upgrade to the early default": {
+			production: settings(large, 64, 0.001, 10), candidate: settings(jobfile.BatchScalingEarly, 0, 0, jobfile.PatienceBySize),
+		},
 		"a rate that is edited": {
 			production: settings(auto, 64, 0.02, 3), candidate: settings(auto, 64, 0.01, jobfile.PatienceBySize), want: []string{"train.lr"},
 		},

@@ -14,10 +14,8 @@ func (e edit) reportEmptyStart(ctx context.Context, r wire.TaskResult) (_ wire.T
 	if len(e.start.differences) == 0 {
 		return r, nil
 	}
-	if e.levels.checkedRenames {
-		if r, err = e.reportLoss(ctx, r); err != nil {
-			return r, err
-		}
+	if r, err = e.reportLoss(ctx, r); err != nil {
+		return r, err
 	}
 	warning := fmt.Sprintf("this pipeline starts without the stored answers of pipeline %s, which feeds its model, because they differ "+
 		"in %s. To start from those answers, undo that edit, and run the job file under a name that has not run yet",

@@ -71,13 +71,6 @@ func TestExec_SetsVariables(t *testing.T) {
 	}
 }
 
-func TestNamesSecret_KeepsFileURLsDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	if !namesSecret("file:///etc/token", featurelevel.ExecInputs-1) {
-		t.Error("got a value, want a secret as on the workers of the previous release")
-	}
-}
-
 func TestExec_HasAShortTemporaryPath(t *testing.T) {
 	t.Parallel()
 	b := newCommandRunner(t)

@@ -55,7 +55,7 @@ func questionsJob(t testing.TB, students, longest int) (*Job, *dkt.State) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j := &Job{data: c, engine: e, path: vector.Best()}
+	j := &Job{config: dkt.Config{Shape: shape}, data: c, engine: e, path: vector.Best()}
 	t.Cleanup(j.Close)
 	return j, &dkt.State{Best: kernels.InitParams(shape, 1), BestHash: "best"}
 }

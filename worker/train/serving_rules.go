@@ -3,7 +3,6 @@ package train
 import (
 	"slices"
 
-	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
@@ -19,7 +18,7 @@ func (j *Job) servingRules() checkpoint.Model {
 	if !ok || j.isTrial {
 		return checkpoint.Model{}
 	}
-	if kind.Describe().ReplacesRows && j.level >= featurelevel.LastingDKT {
+	if kind.Describe().ReplacesRows {
 		inputs, outputs := countRowAnswers(j.data.Parts[sequence.Train], shape)
 		return checkpoint.Model{CarriesStates: true, InputAnswers: inputs, OutputAnswers: outputs}
 	}

@@ -267,7 +267,7 @@ func (d *failoverDemo) trainUndisturbed(ctx context.Context, spec jobfile.Spec, 
 // submitSilently submits a job without the messages about its upload.
 func (d *failoverDemo) submitSilently(ctx context.Context, spec jobfile.Spec) (id string, err error) {
 	silent := &session.Session{Out: d.Out, Err: d.Err, Env: d.Env, Quiet: true}
-	return submit.Submit(ctx, silent, d.api, withSharedHistory(ctx, d.api, spec), "")
+	return submit.Submit(ctx, silent, d.api, withSharedHistory(spec), "")
 }
 
 // awaitResult waits for a job to end, and returns an error unless it has succeeded.

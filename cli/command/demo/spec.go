@@ -15,7 +15,6 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/settings"
 )
 
@@ -71,12 +70,9 @@ func (p *program) demoSpec(c *cli.Context) (jobfile.Spec, error) {
 }
 
 // withSharedHistory sets keep_history for a model without a course, so that the other models in --data-dir cannot make the
-// cluster refuse it. The directory of an earlier release has a lower level, which neither needs nor accepts the key.
-func withSharedHistory(ctx context.Context, api *client.Client, s jobfile.Spec) jobfile.Spec {
-	if s.Course != "" || !s.Deploys() {
-		return s
-	}
-	if status, err := api.Status(ctx); err == nil && status.Level >= featurelevel.SharedHistories {
+// cluster refuse it.
+func withSharedHistory(s jobfile.Spec) jobfile.Spec {
+	if s.Course == "" && s.Deploys() {
 		s.KeepHistory = true
 	}
 	return s

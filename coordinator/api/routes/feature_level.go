@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"strconv"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -33,12 +32,7 @@ func (a *api) checkMigration() error {
 }
 
 // isWorkerTooOld reports whether the worker that has sent r is older than the previous release.
-func isWorkerTooOld(r *http.Request, n *wire.Node) bool {
+func isWorkerTooOld(r *http.Request) bool {
 	level, err := strconv.Atoi(r.Header.Get(wire.HeaderFeatureLevel))
-	// The workers of level 29 report no level, but they are the first to run this version of a stage.
-	first := wire.Stage{Kind: stagekind.Cross, Code: stagekind.VersionAt(stagekind.Cross, featurelevel.SmallFolds)}
-	if err != nil && n.Runs(&first) {
-		level = featurelevel.SmallFolds
-	}
-	return level < featurelevel.Oldest
+	return err != nil || level < featurelevel.Oldest
 }

@@ -2,10 +2,7 @@ package routes_test
 
 import (
 	"log/slog"
-	"net/http"
 	"net/http/httptest"
-	"strconv"
-	"strings"
 	"testing"
 
 	"cohort/coordinator/api/routes"
@@ -13,7 +10,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 const (
@@ -92,31 +88,6 @@ func TestSubmitJob_IgnoresPoolInLocalCluster(t *testing.T) {
 	b.expectPool(r.ID, err, "")
 	if r.Warning != "" {
 		t.Errorf("warning = %q, want none", r.Warning)
-	}
-}
-
-func TestPools_RequireFinishedUpgrade(t *testing.T) {
-	b := newStartingBench(t)
-	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.Pools - 1})
-	if _, err := b.api.Submit(t.Context(), pooledFile); code(err) != wire.CodeInvalid {
-		t.Errorf("submission: error = %v, want an invalid request", err)
-	}
-
-	// The client would not send this request.
-	body := strings.NewReader(`{"session": "s", "pool": "red"}`)
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, b.url+"/v1/nodes/w/register", body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set(wire.HeaderFeatureLevel, strconv.Itoa(featurelevel.Pools))
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close() //nolint:errcheck // tests
-	if response.StatusCode != http.StatusConflict {
-		t.Errorf("registration: status = %d, want %d", response.StatusCode, http.StatusConflict)
 	}
 }
 

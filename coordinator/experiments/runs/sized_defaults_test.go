@@ -14,7 +14,8 @@ func TestEffectiveSettings_ShowWhatDKTHasChosen(t *testing.T) {
 		want   string
 	}{
 		{wire.JobResult{}, "auto auto auto"},
-		{wire.JobResult{TrainAnswers: 900_000, Batch: 64, LearningRate: 0.001}, "64 0.001 10"},
+		{wire.JobResult{TrainAnswers: 90_000, Batch: 64, LearningRate: 0.001}, "64 0.001 10"},
+		{wire.JobResult{TrainAnswers: 900_000, Batch: 64, LearningRate: 0.001}, "64 0.001 3"},
 		{wire.JobResult{TrainAnswers: 1_100_000, Batch: 256, LearningRate: 0.004}, "256 0.004 3"},
 	} {
 		all := effectiveSettings(spec, c.result)

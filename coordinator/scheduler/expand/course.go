@@ -8,7 +8,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // courseSettings returns the settings that select a job's attempts. Without a course, keep_history only satisfies
@@ -19,7 +18,7 @@ func courseSettings(spec jobfile.Spec) wire.CourseSettings {
 
 // JoinsSharedLog reports whether a job would deploy a new model without a course, and does not say that this is intended.
 func JoinsSharedLog(v *state.View, spec jobfile.Spec) bool {
-	if v.Level() < featurelevel.SharedHistories || !deploysWithoutCourse(spec) || spec.KeepHistory {
+	if !deploysWithoutCourse(spec) || spec.KeepHistory {
 		return false
 	}
 	_, hasVersion := v.CourseOf(spec.Register.Model)

@@ -11,7 +11,6 @@ import (
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 const deploysOne = "deploy: {replicas: 1}\n"
@@ -100,16 +99,5 @@ func TestKeepHistory_ChangesNoStageWithoutACourse(t *testing.T) {
 	got := mustExpand(t, modelFile("music", deploysOne+"keep_history: true"), expand.Run{}).Stages
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("stages differ (-want +got):\n%s", diff)
-	}
-}
-
-func TestSharedLog_IsUnchangedBelowItsFeatureLevel(t *testing.T) {
-	const level = featurelevel.SharedHistories - 1
-	if _, err := expand.Submit(modelFile("music", "keep_history: true"), expand.Run{Level: level}); err == nil {
-		t.Error("keep_history without a course was accepted, but the previous release cannot parse it")
-	}
-	c := schedulertest.NewClusterAtLevel(t, level)
-	if expand.JoinsSharedLog(c.Store.Read(), mustExpand(t, modelFile("music", deploysOne), expand.Run{}).Spec) {
-		t.Error("the job is subject to a refusal, although it cannot set keep_history yet")
 	}
 }

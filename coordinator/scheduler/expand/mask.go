@@ -10,7 +10,6 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/mask"
 )
 
@@ -22,8 +21,6 @@ var errNoMaskKey = errors.New("the job has no mask key, and anyone could match i
 // that the job has a warning.
 func chooseMask(spec jobfile.Spec, run Run) (jobfile.MaskSpec, error) {
 	switch {
-	case spec.Mask.Key == mask.Public && run.Level < featurelevel.SecretMasks:
-		return jobfile.MaskSpec{}, nil // older nodes cannot parse this value, and use the public key by default
 	case run.State == nil:
 		return spec.Mask, nil
 	case spec.InheritsMask():
@@ -51,8 +48,6 @@ func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
 		return cmp.Or(run.MaskReference, run.ScheduleMask), nil
 	case run.ScheduleMask != "":
 		return run.ScheduleMask, nil
-	case run.Level < featurelevel.SecretMasks: // an older leader would return to the public key
-		return "", nil
 	case hasOnlyPublicDatasets(run.State, run.MaskReference != ""):
 		return "", nil
 	case run.MaskReference == "" && run.NeedsMaskKey:
@@ -100,16 +95,13 @@ func secretReference(key string) string {
 
 // ScheduleMask returns wire.Schedule.MaskKey for a schedule of the submitted file. A schedule keeps its file as it was submitted,
 // so that clients and the cluster recognize an unchanged file.
-func (s Submission) ScheduleMask(level int) (string, error) {
+func (s Submission) ScheduleMask() string {
 	submitted := s.Spec
 	submitted.Mask = s.writtenMask
-	switch {
-	case level < featurelevel.SecretMasks && s.writtenMask.Key == mask.Public:
-		return "", errors.New("a schedule with mask.key public requires a finished cluster upgrade; run cohort operator upgrade finish")
-	case level < featurelevel.SecretMasks || !submitted.LacksMaskKey():
-		return "", nil
+	if !submitted.LacksMaskKey() {
+		return ""
 	}
-	return s.Spec.Mask.Key, nil
+	return s.Spec.Mask.Key
 }
 
 // MaskWarning returns a warning if the job gets the public key without naming it, and otherwise "".

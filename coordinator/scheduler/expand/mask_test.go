@@ -1,7 +1,6 @@
 package expand_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,7 +9,6 @@ import (
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/mask"
 )
 
@@ -87,9 +85,7 @@ func TestSubmit_ChoosesTheMaskKey(t *testing.T) {
 					t.Fatal(err)
 				}
 				got = outcome{Key: stored.Mask.Key, Warns: s.MaskWarning() != ""}
-				if got.OfSchedule, err = s.ScheduleMask(c.run.Level); err != nil {
-					t.Fatal(err)
-				}
+				got.OfSchedule = s.ScheduleMask()
 			}
 			if diff := cmp.Diff(c.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
@@ -103,34 +99,6 @@ func TestSubmit_GivesThePublicKeyTheStagesOfAJobWithoutAKey(t *testing.T) {
 	got := mustExpand(t, lakeFile("p", "id")+publicMask, expand.Run{}).Stages
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
-	}
-}
-
-func TestSubmit_StoresNoNewMaskSettingDuringAnUpgrade(t *testing.T) {
-	const level = featurelevel.SecretMasks - 1
-	run := expand.Run{Level: level, State: schedulertest.NewClusterAtLevel(t, level).Store.Read(), NeedsMaskKey: true}
-	submit := func(lines string) expand.Submission {
-		t.Helper()
-		s, err := expand.Submit(lakeFile("p", "id")+lines, run)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return s
-	}
-	submit("") // not refused
-	public := submit(publicMask)
-	if strings.Contains(public.Text, mask.Public) {
-		t.Errorf("job file = %q, want no mask.key", public.Text)
-	}
-	if _, err := public.ScheduleMask(run.Level); err == nil {
-		t.Error("a schedule with the public key was accepted, want an error")
-	}
-	run.MaskReference = clusterKey
-	if got := submit("").Spec.Mask.Key; got != "" {
-		t.Errorf("key of the job = %q, want none", got)
-	}
-	if got, err := submit("").ScheduleMask(run.Level); got != "" || err != nil {
-		t.Errorf("key of the schedule = %q, %v; want none", got, err)
 	}
 }
 

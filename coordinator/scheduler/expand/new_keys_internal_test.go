@@ -137,14 +137,14 @@ func TestNewKeys_NeedANewFeatureLevel(t *testing.T) {
 	}
 }
 
-func TestFindUngatedKeys_ReportsOnlyKeysWithoutALevel(t *testing.T) {
+func TestFindUngatedKeys_ReportsKeysWithoutALevel(t *testing.T) {
 	_, released := readNumbered(t, releasedKeysFile, " ", 1)
-	asIfNew := []string{"keep_history", "stages.retries", "train.clip"}
+	asIfNew := []string{"stages.retries", "train.clip"}
 	released = slices.DeleteFunc(released, func(key string) bool { return slices.Contains(asIfNew, key) })
 
-	got := findUngatedKeys(t, released, featurelevel.SharedHistories-1)
+	got := findUngatedKeys(t, released, featurelevel.Oldest)
 
-	want := asIfNew[1:]
+	want := asIfNew
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

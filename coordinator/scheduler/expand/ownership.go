@@ -10,7 +10,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // This file decides what a submitted job may change if a schedule owns its model. Apply enforces wire.Job.RegisterOnly.
@@ -31,7 +30,7 @@ func SchedulesOf(v *state.View, model string) (files []jobfile.Spec) {
 // CheckSecondSchedule rejects a schedule's file if another schedule already retrains its model, unless both are stored already.
 func CheckSecondSchedule(v *state.View, spec jobfile.Spec) error {
 	owners := SchedulesOf(v, spec.Register.Model)
-	if v.Level() < featurelevel.OwnedModels || len(owners) == 0 || indexOfName(owners, spec.Name) >= 0 {
+	if len(owners) == 0 || indexOfName(owners, spec.Name) >= 0 {
 		return nil
 	}
 	return fmt.Errorf(`schedule %s already retrains model %s: to try this file once, pass --set schedule=null; `+
@@ -47,7 +46,7 @@ func indexOfName(files []jobfile.Spec, name string) int {
 // Otherwise it changes nothing, and returns "". spec is the parsed file of the request q.
 func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spec, c *wire.SubmitJob) (schedule string, err error) {
 	m, ok := v.Model(nil, spec.Register.Model)
-	if q.Release || !ok || m.Production == 0 || v.Level() < featurelevel.OwnedModels {
+	if q.Release || !ok || m.Production == 0 {
 		return "", nil
 	}
 	owners := SchedulesOf(v, m.Name)

@@ -12,14 +12,15 @@ import (
 
 const defaultDKTFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: dkt}\n"
 
-func TestSubmit_SizesDKTOnlyInNewJobsAfterTheUpgrade(t *testing.T) {
+func TestSubmit_SizesDKTByTheRulesOfTheFirstSubmission(t *testing.T) {
 	for name, c := range map[string]struct {
-		run       expand.Run
-		wantBatch int
+		run          expand.Run
+		wantBatch    int // on a large log
+		wantPatience int // on a medium log
 	}{
-		"after the upgrade":  {run: expand.Run{Level: featurelevel.SizedDKT}, wantBatch: 256},
-		"during the upgrade": {run: expand.Run{Level: featurelevel.SizedDKT - 1}, wantBatch: 64},
-		"an extended study":  {run: expand.Run{Level: featurelevel.SizedDKT, Extends: "j-1"}, wantBatch: 64},
+		"after the upgrade":  {run: expand.Run{Level: featurelevel.EarlyStopping}, wantBatch: 256, wantPatience: 3},
+		"during the upgrade": {run: expand.Run{Level: featurelevel.EarlyStopping - 1}, wantBatch: 256, wantPatience: 10},
+		"an extended study":  {run: expand.Run{Level: featurelevel.EarlyStopping, Extends: "j-1"}, wantBatch: 64, wantPatience: 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := expand.Submit(defaultDKTFile, c.run)
@@ -34,13 +35,16 @@ func TestSubmit_SizesDKTOnlyInNewJobsAfterTheUpgrade(t *testing.T) {
 				if got := spec.Train.ForLogSize(jobfile.LargeLog, jobfile.LargeLogSequences).Batch; got != c.wantBatch {
 					t.Errorf("%s has the batch size %d on a large log, want %d", job, got, c.wantBatch)
 				}
+				if got := spec.Train.ForLogSize(jobfile.MediumLog, 0).Patience; got != c.wantPatience {
+					t.Errorf("%s has the patience %d on a medium log, want %d", job, got, c.wantPatience)
+				}
 			}
 		})
 	}
 }
 
-func TestSubmit_RefusesBatchScalingForDKTDuringTheUpgrade(t *testing.T) {
-	_, err := expand.Submit(defaultDKTFile+"train: {batch_scaling: large}", expand.Run{Level: featurelevel.SizedDKT - 1})
+func TestSubmit_RefusesEarlyScalingDuringTheUpgrade(t *testing.T) {
+	_, err := expand.Submit(defaultDKTFile+"train: {batch_scaling: early}", expand.Run{Level: featurelevel.EarlyStopping - 1})
 	if err == nil || !strings.Contains(err.Error(), "finished cluster upgrade") {
 		t.Errorf("got the error %v, want a request to finish the upgrade", err)
 	}
