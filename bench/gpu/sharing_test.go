@@ -47,15 +47,8 @@ type cluster struct {
 
 func startCluster(t *testing.T, env ...string) *cluster {
 	t.Helper()
-	if !strings.HasSuffix(os.Getenv("LD_LIBRARY_PATH"), "/emulated") {
-		t.Skip("this test needs kernels/cuda/libcuda/with emulated")
-	}
 	c := &cluster{t: t, dir: t.TempDir(), addr: porttest.Address(t), poll: poll.Every(50 * time.Millisecond).Within(10 * time.Minute)}
-	c.binary = filepath.Join(c.dir, "cohort")
-	build := exec.CommandContext(t.Context(), "go", "build", "-tags", "gpu", "-ldflags", "-s -w", "-o", c.binary, "cohort/cli/cohort")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
+	c.binary = buildProgram(t, "cohort/cli/cohort")
 	t.Cleanup(envtest.Isolate())
 
 	c.startNode("coordinator", fmt.Sprintf("http: %s, raft: %s, gossip: %s, stream: %s",

@@ -34,7 +34,10 @@ type pipelineReport struct {
 // seconds returns the wall time of a stage, of "outside" or of "total". It returns 0 if there is no such stage.
 func (r *pipelineReport) seconds(stage string) float64 { return r.Metrics[stage+"-s"].Median }
 
-func (r *pipelineReport) trainedOnGPU() bool { return slices.Contains(r.GPUStages, "train") }
+// trainedOnGPU reports whether the final training run or a trial had a GPU.
+func (r *pipelineReport) trainedOnGPU() bool {
+	return slices.Contains(r.GPUStages, "train") || slices.Contains(r.GPUStages, "tune")
+}
 
 // device is the last segment of a pipeline's name. It selects the value of train.gpu.
 type device string
@@ -96,7 +99,7 @@ func (p plan) runPipeline(ctx context.Context, s shell, w pipeline) (*pipelineRe
 	}
 	needsGPU := w.device == onGPU || w.device == onShare
 	if needsGPU && !report.Cohort.trainedOnGPU() {
-		return nil, errors.New("the train stage had no GPU")
+		return nil, errors.New("no training task had a GPU")
 	}
 	if report.Cohort.Weights == "" {
 		return nil, errors.New("the pipeline reported no weights")

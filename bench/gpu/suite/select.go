@@ -24,6 +24,9 @@ func selectChecks(all []check, wanted, unwanted []string) (chosen []check, err e
 		isUnwanted := slices.ContainsFunc(unwanted, func(pattern string) bool { return matches(pattern, c.name) })
 		return (isWanted || isDefault) && !isUnwanted
 	}
+	if !slices.ContainsFunc(all, isChosen) {
+		return nil, fmt.Errorf("the patterns select no result; a pattern for the part %[1]s must begin with %[1]q", partThorough)
+	}
 	needsPython := slices.ContainsFunc(all, func(c check) bool {
 		return isChosen(c) && (c.part() == partPeers || c.name == nameTorchStage)
 	})

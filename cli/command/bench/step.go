@@ -90,5 +90,10 @@ func stepLoad(c *cli.Context) (load bench.Load, err error) {
 	if c.IsSet("length") {
 		load.Steps = c.Int("length")
 	}
+	const maxAnswers = 50_000_000 // all steps' sequences are in memory, at about 50 bytes for an answer
+	if answers := int64(c.Int("steps")) * int64(load.Batch*load.Steps); answers > maxAnswers {
+		return load, exitcode.Usagef("the steps would have %s answers, but the maximum is %s: lower --steps",
+			humanize.GroupDigits(answers), humanize.GroupDigits(int64(maxAnswers)))
+	}
 	return load, nil
 }
