@@ -1,7 +1,9 @@
 package worker
 
 import (
+	"context"
 	"testing"
+	"testing/synctest"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -29,4 +31,27 @@ func TestWithSupportedCode_KeepsTheEarlierReadingRules(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestRunTask_WaitsForItsCleanups(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster()
+		n := startNode(t, c)
+		defer closeNode(t, c, n)
+		revoked, revoke := context.WithCancel(t.Context())
+		revoke()
+		running := &runningTask{done: make(chan struct{})}
+		release := make(chan struct{})
+		running.cleanups.Go(func() { <-release })
+		go func() {
+			defer close(running.done)
+			n.runTask(revoked, revoked, running)
+		}()
+		synctest.Wait()
+		if running.ended() {
+			t.Error("the task ended before its cleanup, want it to wait")
+		}
+		close(release)
+		<-running.done
+	})
 }

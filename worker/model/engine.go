@@ -35,8 +35,8 @@ type EngineOptions struct {
 	Path    cpu.Path // selects the CPU kernels
 
 	// OnGPU opens the task's GPU, passes it to newEngine, and returns the resulting engine. It returns nil if the CPU
-	// must be used instead. The first argument is passed on as cuda.Options.Module.
-	OnGPU func(module string, newEngine func(cuda.Device) (Engine, error)) (Engine, error)
+	// must be used instead.
+	OnGPU func(newEngine func(cuda.Device) (Engine, error)) (Engine, error)
 }
 
 // EngineGraph is the value of model.engine for cells that have no fused kernels. Its weights differ from the fused

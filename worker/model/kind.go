@@ -44,6 +44,8 @@ type Description struct {
 	// ThreadBytes estimates the scratch memory of a Reader, or of a thread of an Engine, for sequences of at most the given
 	// number of answers. A nil function means a negligible amount.
 	ThreadBytes func(s kernels.Shape, m jobfile.ModelSpec, answers int) int64
+	// GPUModule names the kernels that a GPU loads for the kind when it is opened; see cuda.Options.Module.
+	GPUModule string
 }
 
 // Data describes the training data of a model.

@@ -74,6 +74,8 @@ type Env struct {
 	GPUs []wire.GPU
 	// GPU opens a GPU. It adds the worker's kernel cache to the options.
 	GPU func(cuda.Options) (cuda.Device, error)
+	// Background runs a cleanup beside the delivery of the task's result. The worker waits for it. Background may be nil.
+	Background func(cleanup func())
 
 	// Access to data.
 	Blobs  lake.Blobs

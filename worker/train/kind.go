@@ -59,8 +59,8 @@ func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.M
 		Train:   t,
 		Threads: env.ThreadsWithScratch(ThreadBytes(shape, m, window)),
 		Path:    KernelPath(env, t),
-		OnGPU: func(module string, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
-			return openGPUEngine(env, a, module, newEngine)
+		OnGPU: func(newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
+			return openGPUEngine(env, a, kind, newEngine)
 		},
 	})
 }
@@ -70,16 +70,19 @@ func grantedGPU(a wire.Assignment) int {
 	return slices.IndexFunc(a.Task.Granted.GPUs[:], func(percent int) bool { return percent > 0 })
 }
 
-// openGPUEngine calls newEngine with the task's GPU. It returns a nil engine if the task should use the CPU: either it
-// was granted no GPU, or the GPU failed to open and the stage allows a CPU fallback. module is passed as
-// cuda.Options.Module.
-func openGPUEngine(env task.Env, a wire.Assignment, module string, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
+// gpuOptions returns the options with which a task opens the GPU that it was granted.
+func gpuOptions(a wire.Assignment, k model.Kind) cuda.Options {
 	ordinal := grantedGPU(a)
-	if ordinal < 0 {
+	return cuda.Options{Ordinal: ordinal, Share: float64(a.Task.Granted.GPUs[ordinal]) / 100, Module: k.Describe().GPUModule}
+}
+
+// openGPUEngine calls newEngine with the task's GPU. It returns a nil engine if the task should use the CPU: either it
+// was granted no GPU, or the GPU failed to open and the stage allows a CPU fallback.
+func openGPUEngine(env task.Env, a wire.Assignment, k model.Kind, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
+	if grantedGPU(a) < 0 {
 		return nil, nil
 	}
-	share := float64(a.Task.Granted.GPUs[ordinal]) / 100
-	engine, err := openEngineOnDevice(env, cuda.Options{Ordinal: ordinal, Share: share, Module: module}, newEngine)
+	engine, err := openEngineOnDevice(env, gpuOptions(a, k), newEngine)
 	if err == nil {
 		return engine, nil
 	}

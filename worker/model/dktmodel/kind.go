@@ -60,7 +60,7 @@ func (Kind) OpenEngine(o model.EngineOptions) (model.Engine, error) {
 		e, err := cuda.New(o.Shape, d, cmp.Or(cuda.Precision(o.Train.Precision), cuda.FP32))
 		return engine{dkt.NetworkOf(e, o.Shape), e, model.PathGPU}, err
 	}
-	if e, err := o.OnGPU("", onGPU); e != nil || err != nil {
+	if e, err := o.OnGPU(onGPU); e != nil || err != nil {
 		return e, err
 	}
 	e, err := cpu.New(o.Shape, cpu.Options{Threads: o.Threads, Path: o.Path, BF16: o.Train.BF16OnCPU()})

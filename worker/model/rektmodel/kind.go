@@ -27,6 +27,7 @@ func (Kind) Describe() model.Description {
 		ModelKind: jobfile.ModelSpec{Kind: jobfile.ReKT}.Describe(),
 		Times:     true, Simultaneous: true, CorrectsStudents: true, Windows: rekt.Windows,
 		ThreadBytes: func(s kernels.Shape, _ jobfile.ModelSpec, answers int) int64 { return rekt.ThreadBytes(s, answers) },
+		GPUModule:   rektcuda.Module,
 	}
 }
 
@@ -44,7 +45,7 @@ func (Kind) OpenEngine(o model.EngineOptions) (model.Engine, error) {
 		e, err := rektcuda.New(o.Shape, d)
 		return gpuEngine{e}, err
 	}
-	if e, err := o.OnGPU(rektcuda.Module, onGPU); e != nil || err != nil {
+	if e, err := o.OnGPU(onGPU); e != nil || err != nil {
 		return e, err
 	}
 	e, err := rekt.New(o.Shape, rekt.Options{Threads: o.Threads, Path: o.Path})
