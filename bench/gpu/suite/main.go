@@ -76,7 +76,8 @@ func runChecks(ctx context.Context, o options, checks []check, progress io.Write
 			elapsed.Seconds(), latest.Status, latest.Name, latest.Seconds, latest.Detail)
 	}
 	all := r.runAll(ctx, checks)
-	_, _ = fmt.Fprintf(progress, "%s\n%s The tables are in %s.\n", goalsTable(all).markdown(), summarize(all), filepath.Join(o.out, reportFile))
+	_, _ = fmt.Fprintln(progress, goalsTable(all).markdown())
+	_, _ = fmt.Fprintf(progress, "%s The tables are in %s.\n", summarize(all), filepath.Join(o.out, reportFile))
 	if writeErr != nil {
 		return fmt.Errorf("write the results: %w", writeErr)
 	}

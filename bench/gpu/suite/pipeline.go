@@ -70,7 +70,7 @@ func (p plan) pipelineCommand(w pipeline) command {
 	overrides := w.overrides
 	if p.short {
 		students = 50
-		overrides = slices.Concat(overrides, []string{"train.epochs=1", "model.hidden=32", "gates.improvement=0", "data.window=8"})
+		overrides = slices.Concat(overrides, []string{"train.epochs=1", "model.hidden=32", "data.window=8"})
 	}
 	c := p.cohortCommand("bench", "pipeline", "--kind", w.kind, "--students", strconv.Itoa(students), "--workers", "1",
 		"--kernel-cache", filepath.Join(p.cache, "kernels"))
@@ -265,6 +265,7 @@ func (p plan) torchStage(ctx context.Context, s shell, earlier results, r *resul
 	if !slices.Contains(r.Pipeline.GPUStages, "fit") {
 		return errors.New("the PyTorch stage had no GPU")
 	}
-	r.Detail = fmt.Sprintf("%s for Python's startup and 100 small steps on the device %q", formatSeconds(r.Pipeline.seconds("fit")), torchDevice)
+	took := formatSeconds(r.Pipeline.seconds("fit"))
+	r.Detail = fmt.Sprintf("%s for Python's startup and 100 small steps on the device %q", took, torchDevice)
 	return nil
 }

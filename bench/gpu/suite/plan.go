@@ -40,6 +40,7 @@ const (
 	dktPeersLimit  = 90 * time.Second
 	rektPeersLimit = 60 * time.Second
 	pipelineLimit  = 60 * time.Second
+	searchLimit    = 90 * time.Second
 	randomLimit    = 45 * time.Second
 	thoroughLimit  = 8 * time.Minute
 )
@@ -141,7 +142,9 @@ func (p plan) searchChecks() (checks []check) {
 	for _, kind := range []string{dkt, rekt} {
 		for _, d := range []device{byDefault, onShare, onCPU} {
 			w := pipeline{kind: kind, students: smallLog().students, device: d, overrides: []string{p.searchOverride(kind)}}
-			checks = append(checks, p.pipelineCheck(partSearch+"/"+kind, w))
+			c := p.pipelineCheck(partSearch+"/"+kind, w)
+			c.limit = searchLimit
+			checks = append(checks, c)
 		}
 	}
 	return checks

@@ -67,7 +67,8 @@ func stepsTable(all results) table {
 	}
 	for _, r := range all.under(partSpeed) {
 		if s := r.Step; s != nil {
-			t.add(r.label(), formatMilliseconds(s.MeanSeconds), formatMilliseconds(s.MedianSeconds), fmt.Sprintf("%.2f", s.Answers/s.MeanSeconds/1e6))
+			rate := fmt.Sprintf("%.2f", s.Answers/s.MeanSeconds/1e6)
+			t.add(r.label(), formatMilliseconds(s.MeanSeconds), formatMilliseconds(s.MedianSeconds), rate)
 		}
 	}
 	return t

@@ -28,7 +28,10 @@ func inventedResults() results {
 		{Name: "speed/dkt/fp32/64", Status: passed, Step: &stepReport{Answers: 12_800, MeanSeconds: 0.002, MedianSeconds: 0.0019}},
 		{Name: "peers/dkt", Status: passed, Races: []race{
 			{Event: "step", Batch: 64, Precision: fp32, Peer: "torch-fp32", PeerMS: spread{8}, CohortMS: spread{2}, Ratio: spread{4}},
-			{Event: "step", Batch: 64, Precision: fp32, Peer: "torch-tf32", Fastest: true, PeerMS: spread{3}, CohortMS: spread{2}, Ratio: spread{1.5}},
+			{
+				Event: "step", Batch: 64, Precision: fp32, Peer: "torch-tf32", Fastest: true,
+				PeerMS: spread{3}, CohortMS: spread{2}, Ratio: spread{1.5},
+			},
 		}},
 		{Name: "profile/train/dkt", Status: passed, Pipeline: job(2.5, 4, "train"), Trace: trace},
 		{Name: "jobs/rekt/2.5m/default", Status: passed, Pipeline: job(5, 7)},
