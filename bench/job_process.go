@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strconv"
@@ -82,6 +83,7 @@ type devCluster struct {
 	pid    int
 	cmd    *exec.Cmd
 	kill   context.CancelFunc
+	stdin  io.Closer
 	stderr bytes.Buffer
 }
 
@@ -100,7 +102,8 @@ func startDevCluster(ctx context.Context, s sandbox, binary string, workers int,
 		"--until-eof", "--log", "error", "-o", "json", "--quiet")
 	c.cmd.Args = append(c.cmd.Args, flags...)
 	c.cmd.Stderr = &c.stderr
-	_, inErr := c.cmd.StdinPipe() // stays open until Wait
+	stdin, inErr := c.cmd.StdinPipe() // stays open until Wait or shutDown
+	c.stdin = stdin
 	stdout, outErr := c.cmd.StdoutPipe()
 	err := cmp.Or(inErr, outErr)
 	if err == nil {
@@ -125,6 +128,19 @@ func startDevCluster(ctx context.Context, s sandbox, binary string, workers int,
 // cluster has written to standard error.
 func (c *devCluster) stop() (time.Duration, error) {
 	c.kill()
+	return c.wait()
+}
+
+// shutDown is like stop, but lets the workers finish their cleanups. It kills a cluster that takes too long.
+func (c *devCluster) shutDown() (time.Duration, error) {
+	const grace = 20 * time.Second
+	defer c.kill()
+	defer time.AfterFunc(grace, c.kill).Stop()
+	_ = c.stdin.Close() // if that fails, the timer ends the cluster
+	return c.wait()
+}
+
+func (c *devCluster) wait() (time.Duration, error) {
 	err := c.cmd.Wait()
 	if err == nil || c.stderr.Len() == 0 {
 		return cpuTime(c.cmd), nil

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cohort/coordinator/jobfile"
+	"cohort/kernels/cuda"
 )
 
 // PipelineBenchmark times a pipeline with default settings on a new "cohort dev" cluster, from the upload of the event
@@ -94,7 +95,11 @@ func (b PipelineBenchmark) pipelineRunner(binary string, cores int) func(context
 		})
 		run.cpu = stopCPU()
 		run.peaks = stopMemory()
-		clusterCPU, clusterErr := cluster.stop()
+		stop := cluster.stop
+		if err == nil && os.Getenv(cuda.TraceVariable) != "" { // a task writes its trace after it has delivered its result
+			stop = cluster.shutDown
+		}
+		clusterCPU, clusterErr := stop()
 		if err != nil {
 			return nil, JobOutcome{}, errors.Join(err, clusterErr)
 		}
