@@ -138,7 +138,7 @@ func (p *Planner) planSchedules(ctx context.Context, f *Directory) ([]Change, er
 
 func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[string]wire.ScheduleView, keepDeployment bool) (c Change, err error) {
 	c = Change{What: "schedule", Name: s.spec.Name, File: s.path, Action: Create}
-	spec := s.spec
+	spec := withOwnInputs(s.spec) // Resolve replaces the paths, which the upload still needs
 	dir := filepath.Dir(s.path)
 	if err := p.Resolve(ctx, &spec, dir, false); err != nil {
 		return c, err
@@ -172,6 +172,15 @@ func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[s
 		return err //nolint:wrapcheck // Do adds the context
 	}
 	return c, nil
+}
+
+// withOwnInputs returns a copy of a job whose commands' inputs can be changed without changing the original.
+func withOwnInputs(spec jobfile.Spec) jobfile.Spec {
+	spec.Stages = slices.Clone(spec.Stages)
+	for k := range spec.Stages {
+		spec.Stages[k].Exec.Inputs = slices.Clone(spec.Stages[k].Exec.Inputs)
+	}
+	return spec
 }
 
 func (p *Planner) planDeployments(ctx context.Context, f *Directory) (changes []Change, err error) {
