@@ -96,3 +96,13 @@ func TestCheckHasGPU_ReturnsTheLoggedReason(t *testing.T) {
 		t.Errorf("error = %v, want %v", err, reason)
 	}
 }
+
+func TestFillDefaults_LeavesGPUsToThePeerThatOffersThem(t *testing.T) {
+	cfg := testConfig(t, newCluster())
+	cfg.GPUs = []wire.GPU{{Name: "L4"}}
+	cfg.PeerOffersGPUs = true
+	cfg.fillDefaults()
+	if got := cfg.Resources.GPUs; got != (wire.GPUs{}) {
+		t.Errorf("offered GPUs = %v, want none", got)
+	}
+}

@@ -43,7 +43,7 @@ func TestExec_SetsVariables(t *testing.T) {
 		granted       wire.Resources
 		want          string
 	}{
-		"no keys":         {visible: "4,2", echo: "$OMP_NUM_THREADS " + gpuVariables, granted: wire.Resources{Cores: 1}, want: "[]"},
+		"no keys":         {echo: "$OMP_NUM_THREADS $LD_LIBRARY_PATH", granted: wire.Resources{Cores: 1}, want: "[]"},
 		"one core":        {echo: "$OMP_NUM_THREADS", cores: 1, granted: wire.Resources{Cores: 1}, want: "[1]"},
 		"fewer cores":     {echo: "$OMP_NUM_THREADS", cores: 8, granted: wire.Resources{Cores: 3}, want: "[3]"},
 		"own threads":     {echo: "$OMP_NUM_THREADS", env: []string{"OMP_NUM_THREADS=2"}, cores: 8, want: "[2]"},

@@ -72,6 +72,8 @@ type Env struct {
 	CheckKernels func(path string) error
 	// GPUs describes the worker's GPUs, by ordinal.
 	GPUs []wire.GPU
+	// ReservesGPUs means that tasks can reserve the machine's GPUs, on this worker or on another worker of its process.
+	ReservesGPUs bool
 	// GPU opens a GPU. It adds the worker's kernel cache to the options.
 	GPU func(cuda.Options) (cuda.Device, error)
 	// Background runs a cleanup beside the delivery of the task's result. The worker waits for it. Background may be nil.

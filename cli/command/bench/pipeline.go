@@ -40,7 +40,8 @@ startup, which compiles the GPU kernels and checks the GPUs, is not timed. The c
 worker suspends a GPU.
 
 Without --workers, the cluster has two workers, and the model trains on one worker, as in a default
-job. With --workers N, the model trains on N workers, which share this machine's threads.
+job. With --workers N, the model trains on N workers, which share this machine's threads. Only
+the first worker offers GPUs, so train.gpu=1 then needs N GPUs and N cores on that worker.
 
 The cluster's CPU time is sampled every 20 ms (on Linux only), and divided equally among the stages
 that are running. It is therefore an estimate for stages that overlap. CPU time and peak memory include

@@ -46,7 +46,8 @@ func (p *program) devCommand() *cli.Command {
 		inprocess.LogFlag("warn"), inprocess.LogFormatFlag(),
 	)
 	c := p.Command("dev", "", "run a local development cluster in one process", flags, p.dev)
-	c.Description = "The cluster runs until you press Ctrl-C. To resume, run the command again with the same data directory."
+	c.Description = `The cluster runs until you press Ctrl-C. To resume, run the command again with the same data directory.
+The workers divide the machine's cores and memory, and the first worker offers its GPUs.`
 	return c
 }
 
