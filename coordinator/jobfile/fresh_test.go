@@ -27,3 +27,10 @@ func TestWarnings_SayWhenFreshDiscardsStoredAnswers(t *testing.T) {
 		}
 	}
 }
+
+func TestWarnings_AcceptFreshGraph(t *testing.T) {
+	const file = "name: a\nkind: graph\nfresh: true\nstages: [{name: a, kind: exec, exec: {command: [sh]}}]"
+	if got := jobfile.Warnings([]byte(file), time.Time{}); len(got) > 0 {
+		t.Errorf("warnings = %q, want none", got)
+	}
+}

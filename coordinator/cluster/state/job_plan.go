@@ -80,6 +80,8 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 
 	_, keyed := p.resolver().resolve(s)
 	switch {
+	case s.Fresh && s.Kind == stagekind.Exec:
+		return wire.ActionRun, "a command always runs if its job has a schedule or is fresh"
 	case s.Fresh:
 		return wire.ActionRun, "a fresh run was requested"
 	case s.Version == 0:
