@@ -26,3 +26,10 @@ func TestNodeDrain_SaysWhetherARestartEndsTheDrain(t *testing.T) {
 		})
 	}
 }
+
+func TestNodeDrain_NamesRemainingStages(t *testing.T) {
+	t.Parallel()
+	n := wire.NodeView{Node: wire.Node{ID: "w"}, Remaining: []wire.RemainingStage{{Job: "night-1", Stage: "fit", Owner: "ann"}}}
+	_, url := newFake(t, map[string][]any{"POST /v1/nodes/w/drain": {wire.SubmitReply{}}, "GET /v1/nodes/w": {n}})
+	cohort(t, "", nil, "node", "drain", "w", "--addr", url).expect(t, 0, "stage fit of job night-1 (owner: ann) runs to its end on w")
+}

@@ -94,7 +94,7 @@ func (p *planner) rankTasksToKeep(s *wire.Stage) []*wire.Task {
 	round, hasRound := p.v.Round(nil, s.Job, s.Name)
 	class := func(k *wire.Task) int {
 		switch {
-		case !p.isRecallable(k):
+		case !isRecallable(p.v, k):
 			return 0
 		case hasRound && isMemberOf(round, k):
 			return 1

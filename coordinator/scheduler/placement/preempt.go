@@ -12,7 +12,7 @@ import (
 // tasks of stages below their minimum. They are sorted by ascending priority, then idle tasks first, and then from newest to oldest.
 func (p *planner) findRecallable() (tasks []*wire.Task) {
 	for _, k := range p.elasticTasks {
-		if !p.leaving[k] && (p.priorityOf(k) < p.turn.priority || p.isIdle(k)) && p.isRecallable(k) {
+		if !p.leaving[k] && (p.priorityOf(k) < p.turn.priority || p.isIdle(k)) && isRecallable(p.v, k) {
 			tasks = append(tasks, k)
 		}
 	}
