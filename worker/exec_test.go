@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -118,6 +119,9 @@ func TestExec_RunsCommandWhenAllowed(t *testing.T) {
 	if r := c.results[0]; r.Error != "" || len(r.Outputs["out"]) != 64 || !c.nodes[0].Exec {
 		t.Errorf("result %+v of %+v", r, c.nodes)
 	}
+	if got := c.nodes[0].Programs; !slices.Contains(got, "sh") {
+		t.Errorf("registered programs = %q, want them to include sh", got)
+	}
 	c.execTask(t, 300*time.Millisecond, wire.ExecSettings{Command: []string{"sh", "-c", "sleep 1000 & setsid sleep 1000 & wait"}})
 	c.await(t, "a time-out", func() bool { return len(c.results) == 2 })
 	if r := c.results[1]; r.Cause != wire.CauseTask || r.Error != "stage run took longer than 300ms" {
@@ -164,5 +168,23 @@ func TestExec_IsDisabledByDefault(t *testing.T) {
 	cfg.Exec = []string{"*"}
 	if _, err := Start(context.Background(), cfg); err == nil || !strings.Contains(err.Error(), `exec: "*" must be a program name`) {
 		t.Errorf("error %v", err)
+	}
+}
+
+func TestExec_HidesGPUsThatAPeerOffers(t *testing.T) {
+	t.Parallel()
+	c := newCluster()
+	cfg := testConfig(t, c)
+	cfg.Exec = []string{"sh"}
+	cfg.PeerOffersGPUs = true
+	n, err := Start(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeNode(t, c, n)
+	c.execTask(t, time.Minute, wire.ExecSettings{Command: []string{"sh", "-c", `test "$CUDA_VISIBLE_DEVICES" = -1`}})
+	c.await(t, "a result", func() bool { return len(c.results) == 1 })
+	if got := c.results[0].Error; got != "" {
+		t.Errorf("error = %q, want the command to find CUDA_VISIBLE_DEVICES=-1", got)
 	}
 }
