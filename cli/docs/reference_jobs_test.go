@@ -181,6 +181,8 @@ func onlyModelOf(r keyRow) string {
 		return jobfile.ReKT
 	case strings.Contains(r.text, "(`dkt` only)"):
 		return jobfile.DKT
+	case strings.Contains(r.text, "(`script` only)"):
+		return jobfile.Script
 	default:
 		return ""
 	}

@@ -38,7 +38,9 @@ func (d *decoder) checkExclusions(s *Spec) {
 }
 
 // AppliesExclusions reports whether the kind of job supports data.exclude.
-func (s Spec) AppliesExclusions() bool { return s.IsPipeline() || s.Kind == "score" }
+func (s Spec) AppliesExclusions() bool {
+	return (s.IsPipeline() && !s.readsDataset()) || s.Kind == "score"
+}
 
 // ExclusionSet converts checked exclusions to a set. It returns nil if there are none.
 func ExclusionSet(all []ExcludeSpec) map[string]int64 {

@@ -86,11 +86,11 @@ func unknownKind() ModelKind {
 	}}
 }
 
-// ModelKinds returns the values of model.kind, which are the kinds that can be trained.
+// ModelKinds returns the values of model.kind, apart from Script, which are the kinds that cohort can train.
 func ModelKinds() []string {
 	names := []string{DKT}
 	for _, name := range slices.Sorted(maps.Keys(modelKinds)) {
-		if name != "" && !modelKinds[name].Untrained {
+		if name != "" && name != Script && !modelKinds[name].Untrained {
 			names = append(names, name)
 		}
 	}
@@ -187,8 +187,9 @@ func (d *decoder) checkModel(m *ModelSpec) {
 		m.Kind = "" // normalised, so that the cache key is the same with and without "kind: dkt"
 	}
 	if m.Kind != "" {
-		d.oneOf("model.kind", m.Kind, ModelKinds()...)
-		d.bad["model.kind"] = !slices.Contains(ModelKinds(), m.Kind) // suppresses errors in keys that depend on the kind
+		known := append(ModelKinds(), Script)
+		d.oneOf("model.kind", m.Kind, known...)
+		d.bad["model.kind"] = !slices.Contains(known, m.Kind) // suppresses errors in keys that depend on the kind
 	}
 	if m.Dropout < 0 || m.Dropout >= 1 {
 		d.errorAt("model.dropout", "is %v; it must be at least 0 and less than 1", m.Dropout)

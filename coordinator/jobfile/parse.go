@@ -78,7 +78,8 @@ func ParseStrict(file string, text []byte, into any) error {
 }
 
 // Text returns the specification as a job file, which ParseSpec parses to the same Spec. Default values are written
-// out, except those that Spec.DefaultEpochs and Spec.Open describe. A job of kind features has no sections model and train.
+// out, except those that Spec.DefaultEpochs and Spec.Open describe. A job of kind features has no sections model and train,
+// and a script has no section train.
 func (s Spec) Text() (string, error) {
 	var file any = s
 	if omitted := s.omittedKeys(); omitted != nil || len(s.Data.Columns.Correct.AlsoWrong) > 0 {

@@ -24,7 +24,7 @@ func decodeWithWarnings(text []byte, now time.Time, set []string) (*Spec, []stri
 		return nil, nil
 	}
 	s := d.decodeSpec(root)
-	if d.isGenerated(s.Kind) {
+	if d.isGenerated(&s) {
 		return &s, s.Warnings(now)
 	}
 	return &s, slices.Concat(s.modelKindWarnings(), s.scheduleSearchWarnings(d.has), s.collectWarnings(d.has, now))
@@ -41,8 +41,12 @@ func (s Spec) collectWarnings(written func(path string) bool, now time.Time) []s
 
 // isGenerated reports whether the file has every key that Spec.Text always writes. In such a file, the presence of a key
 // does not mean that a person set it.
-func (d *decoder) isGenerated(kind string) bool {
-	text, _ := Spec{Kind: kind}.Text() // encoding an empty Spec cannot fail
+func (d *decoder) isGenerated(s *Spec) bool {
+	empty := Spec{Kind: s.Kind}
+	if s.HasScriptModel() {
+		empty.Model.Kind = Script
+	}
+	text, _ := empty.Text() // encoding an empty Spec cannot fail
 	generated := newDecoder("", nil)
 	generated.decode(generated.parseDocument([]byte(text)), &Spec{})
 	optional := []string{"train.epochs", "train.batch", "train.lr", "train.patience"} // see Spec.omittedKeys

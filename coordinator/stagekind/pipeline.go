@@ -26,6 +26,9 @@ const (
 // Answers is the name of the table with the rows of a dataset; see Definition.Tables.
 const Answers = "answers"
 
+// Predicted is the name of the input from which a test stage reads a script's predictions, instead of weights.
+const Predicted = "predicted"
+
 var (
 	_ = defineKind(Import, Definition{
 		Levels: []int{
@@ -113,6 +116,7 @@ var (
 		Reusable: true, AllCores: true,
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "logistic": ContentLearned,
+			Predicted: ContentDerived,
 		},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Packed: 18, Detailed: 26, Model: 16, Unit: 1500, HasGarbage: true},

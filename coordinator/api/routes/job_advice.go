@@ -23,7 +23,7 @@ func registrationAdvice(v *state.View, name string) string {
 	_, trains := v.Stage(nil, j.ID, "train")
 	spec, err := jobfile.ParseStored(j.ID, j.Spec)
 	switch {
-	case err != nil || !trains || j.Kind == "graph" || spec.Register.Model == name:
+	case err != nil || !trains || j.Kind == "graph" || spec.HasScriptModel() || spec.Register.Model == name:
 		return ""
 	case spec.Register.Model != "":
 		return fmt.Sprintf("; job %s registers its model as %q", j.ID, spec.Register.Model)

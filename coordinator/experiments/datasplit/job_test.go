@@ -30,3 +30,17 @@ func TestOfJob_FindsTheFoldsOfARetraining(t *testing.T) {
 		}
 	}
 }
+
+func TestOfJob_FindsTheSplitOfAScript(t *testing.T) {
+	t.Parallel()
+	data, err := datasplit.OfJob([]*wire.Stage{
+		{Name: "shard", Kind: stagekind.Shard, Inputs: map[string]string{"dataset": lake.Hash(nil)}},
+		{
+			Name: "evaluate", Kind: stagekind.Test, Inputs: map[string]string{stagekind.Predicted: "fit/p.csv"},
+			Settings: []byte(`{"split": {"test": 0.3}}`),
+		},
+	})
+	if got := data.ValidationRule().Test; err != nil || got != 0.3 {
+		t.Errorf("test fraction = %v (error %v), want 0.3", got, err)
+	}
+}

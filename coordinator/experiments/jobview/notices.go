@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 )
@@ -79,6 +80,8 @@ func adviseOnWeakModel(r wire.ResultSummary) string {
 		return "the test set is too small to compare them"
 	case r.Kind == "": // the defaults of dkt usually lose to this baseline too
 		return "try model: {kind: rekt}"
+	case r.Kind == jobfile.Script:
+		return "check the script's log, and that each row's p predicts the answer at that row's position"
 	case len(r.ChangedSettings) > 0:
 		return fmt.Sprintf("the job file changes %s; try the defaults first; otherwise, %s", strings.Join(r.ChangedSettings, ", "), fewAnswers)
 	}

@@ -71,3 +71,11 @@ func TestNotices_AdviseTheDefaultsOnlyIfTheyMayWin(t *testing.T) {
 		}
 	}
 }
+
+func TestNotices_AdviseToCheckAWeakScript(t *testing.T) {
+	t.Parallel()
+	text := noticesOf(t, `"kind": "script", `+logistic+`, "test": {"auc": 0.6, "answers": 5000}`)[0].Text
+	if !strings.Contains(text, "script's log") {
+		t.Errorf("notice = %q, want advice about the script", text)
+	}
+}

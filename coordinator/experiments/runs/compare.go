@@ -27,6 +27,7 @@ func Compare(v *state.View, on *state.Watch, jobs []*wire.Job) wire.Comparison {
 		}
 		samples[k] = sampleOf(v.Stages(on, j.ID), effective[k], result)
 	}
+	omitStagesBesideScripts(effective)
 	c.Settings = differentSettings(stored)
 	c.Effective = differentSettings(effective)
 	markIncidental(c.Effective, settings)

@@ -66,6 +66,7 @@ func (s Settings) chosenKeys() (keys []string) {
 	if split := s.submitted.Split; split.TestDuration != "" || split.TestFrom != "" {
 		keys = append(keys, "split.test")
 	}
+	keys = slices.AppendSeq(keys, maps.Keys(commandSettings(s.submitted)))
 	if s.submitted.Tune.Trials > 0 {
 		keys = slices.AppendSeq(keys, maps.Keys(s.submitted.Tune.Space))
 	}

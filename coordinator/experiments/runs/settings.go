@@ -45,5 +45,8 @@ func SettingsOf(j *wire.Job, result wire.JobResult) Settings {
 	if spec.Train.Patience == jobfile.PatienceBySize {
 		delete(stored, "train.patience")
 	}
+	if spec.HasScriptModel() {
+		deleteSections(stored, jobfile.BuiltinModelKeys())
+	}
 	return Settings{Stored: stored, Effective: effectiveSettings(spec, result), used: spec, submitted: submitted}
 }

@@ -24,6 +24,9 @@ func BenchmarkFile(q wire.BenchmarkRequest) (string, error) {
 	if spec.Kind != "train" && spec.Kind != "pipeline" {
 		return "", fmt.Errorf("kind is %s, but a benchmark needs a job of kind train or pipeline", spec.Kind)
 	}
+	if spec.HasScriptModel() {
+		return "", errors.New("model.kind is script, but a benchmark times only the built-in models")
+	}
 	spec.Priority = benchmarkPriority
 	spec.Fresh = false
 	spec.Schedule = jobfile.ScheduleSpec{}

@@ -1,0 +1,40 @@
+package runs
+
+import (
+	"slices"
+
+	"cohort/coordinator/jobfile"
+)
+
+// stagesKey is the setting that holds the whole list of a job's custom stages.
+const stagesKey = "stages"
+
+// isScript reports whether effective settings belong to a job whose model is a script.
+func isScript(settings map[string]any) bool { return settings["model.kind"] == jobfile.Script }
+
+// commandSettings returns the arguments and the environment of each command, which are the settings of a script's model. It
+// returns nothing for a built-in model.
+func commandSettings(spec jobfile.Spec) map[string]any {
+	settings := map[string]any{}
+	if !spec.HasScriptModel() {
+		return settings
+	}
+	for _, s := range spec.Stages {
+		for key, list := range map[string][]string{"command": s.Exec.Command, "env": s.Exec.Env} {
+			if len(list) > 0 {
+				settings[stagesKey+"."+s.Name+".exec."+key] = list
+			}
+		}
+	}
+	return settings
+}
+
+// omitStagesBesideScripts removes the lists of stages from the effective settings of all runs, if any run is a script.
+func omitStagesBesideScripts(effective []map[string]any) {
+	if !slices.ContainsFunc(effective, isScript) {
+		return
+	}
+	for _, settings := range effective {
+		delete(settings, stagesKey)
+	}
+}
