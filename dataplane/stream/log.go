@@ -100,7 +100,47 @@ func (c *Conn) readLines(ctx context.Context, job string, from uint64, limit int
 		}
 		lines = append(lines, readEntry(m))
 	}
-	return lines, nil
+	if len(lines) == 0 {
+		return nil, nil
+	}
+	return lines, c.markTruncated(ctx, job, lines, config.MaxMsgsPerSubject)
+}
+
+// markTruncated replaces the oldest line of each task that has reached the limit with a notice. The notice thus has a sequence
+// number of its own, and is true even if the stream has not dropped a line yet.
+func (c *Conn) markTruncated(ctx context.Context, job string, lines []LogEntry, limit int64) error {
+	counts, err := c.countMessages(ctx, dataplane.StreamLogs, dataplane.JobLogSubject(job))
+	if err != nil {
+		return err
+	}
+	for subject, count := range counts {
+		if count < uint64(limit) { //nolint:gosec // -1 means no limit
+			continue
+		}
+		oldest, err := c.oldestLine(ctx, subject)
+		if err != nil {
+			return err
+		}
+		// A running task may have displaced further lines since they were read.
+		k := slices.IndexFunc(lines, func(line LogEntry) bool {
+			return line.Task == oldest.Task && line.Seq <= oldest.Seq && line.Text != ErasedLine
+		})
+		if k >= 0 {
+			lines[k].Text = fmt.Sprintf("(earlier lines left out: the log keeps the last %d lines of a task)", limit)
+		}
+	}
+	return nil
+}
+
+// oldestLine returns the first line of a subject, or the zero LogEntry if the subject has no lines.
+func (c *Conn) oldestLine(ctx context.Context, subject string) (LogEntry, error) {
+	for m, err := range c.messages(ctx, dataplane.StreamLogs, subject, 1) {
+		if err != nil {
+			return LogEntry{}, err
+		}
+		return readEntry(m), nil
+	}
+	return LogEntry{}, nil
 }
 
 // awaitMessage waits until the subscription has a message, the timeout has passed or ctx has ended.

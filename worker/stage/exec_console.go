@@ -1,12 +1,9 @@
 package stage
 
 import (
-	"bytes"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	"cohort/coordinator/wire"
 )
@@ -46,8 +43,9 @@ func newConsole(secrets [][]byte, emit func(lines []string)) *console {
 	if len(secrets) > 0 {
 		longest = len(secrets[0])
 	}
-	c.out = &outputStream{console: c, prefix: wire.StdoutPrefix, maxLine: maxLine + longest}
-	c.err = &outputStream{console: c, prefix: wire.StderrPrefix, maxLine: maxLine + longest}
+	firstRedraw := c.refilled.Add(redrawInterval)
+	c.out = &outputStream{console: c, prefix: wire.StdoutPrefix, maxLine: maxLine + longest, nextRedraw: firstRedraw}
+	c.err = &outputStream{console: c, prefix: wire.StderrPrefix, maxLine: maxLine + longest, nextRedraw: firstRedraw}
 	return c
 }
 
@@ -102,87 +100,4 @@ func (c *console) close() {
 	}
 	c.pending = append(c.pending, c.omittedTail...)
 	c.flush()
-}
-
-// outputStream is one of a command's two output streams. Only one goroutine writes to it.
-type outputStream struct {
-	console *console
-	prefix  string // prefix of its log lines
-	maxLine int    // bytes kept per line; exceeds the logged length, so that a secret that straddles the cut is still redacted
-	line    []byte // the current line, so far
-}
-
-// lineEnds are the characters that end a line. Progress bars use \r.
-const lineEnds = "\n\r"
-
-// Write implements io.Writer, and never fails. Once the allowance is used up, it processes only the last lines of b.
-func (p *outputStream) Write(b []byte) (int, error) {
-	p.console.mu.Lock()
-	defer p.console.mu.Unlock()
-	n := len(b)
-	skipped := false
-	p.console.refill()
-	for len(b) > 0 {
-		if !skipped && !p.console.hasAllowance() {
-			b = p.skipOmitted(b)
-			skipped = true
-		}
-		end := bytes.IndexAny(b, lineEnds)
-		if end < 0 {
-			p.appendText(b)
-			break
-		}
-		p.appendText(b[:end])
-		p.endLine()
-		b = b[end+1:]
-	}
-	p.console.flush()
-	return n, nil
-}
-
-// skipOmitted counts all but the last keptLines lines of b as dropped, and returns the rest of b.
-func (p *outputStream) skipOmitted(b []byte) []byte {
-	from := len(b)
-	for range keptLines + 1 {
-		from = bytes.LastIndexAny(b[:from], lineEnds)
-		if from < 0 {
-			return b
-		}
-	}
-	for k := range lineEnds {
-		p.console.omitted += bytes.Count(b[:from+1], []byte(lineEnds[k:k+1]))
-	}
-	p.line = p.line[:0]
-	return b[from+1:]
-}
-
-// appendText appends to the current line, up to maxLine bytes.
-func (p *outputStream) appendText(b []byte) {
-	p.line = append(p.line, b[:min(len(b), p.maxLine-len(p.line))]...)
-}
-
-// endLine logs the current line, unless it is blank.
-func (p *outputStream) endLine() {
-	text := redactSecrets(p.line, p.console.secrets, maxLine)
-	cut := len(p.line) > maxLine
-	p.line = p.line[:0]
-	line := strings.TrimRightFunc(legibleText(text), unicode.IsSpace)
-	if line == "" {
-		return
-	}
-	if cut {
-		line += "…"
-	}
-	p.console.add(p.prefix + line)
-}
-
-// legibleText replaces bytes that are not UTF-8, and removes control characters, which could move a
-// terminal's cursor.
-func legibleText(b []byte) string {
-	return strings.Map(func(r rune) rune {
-		if r != '\t' && unicode.IsControl(r) {
-			return -1
-		}
-		return r
-	}, strings.ToValidUTF8(string(b), "\uFFFD"))
 }

@@ -10,6 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// The size of a command's terminal. Progress bars print nothing on a terminal without a size.
+const (
+	terminalRows    = 50
+	terminalColumns = 160
+)
+
 // throughTerminal returns a pseudo-terminal whose output goes to w. Programs buffer their output to a terminal by line, as in a
 // shell, whereas they lose a pipe's whole buffer at a timeout. The caller must call finish once the command has ended. On a
 // system without pseudo-terminals, the result is w itself.
@@ -40,6 +46,7 @@ func openTerminal() (master, slave *os.File, err error) {
 	master = os.NewFile(uintptr(fd), "/dev/ptmx") //nolint:gosec // a descriptor is not negative
 	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
 	err = errors.Join(err, unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0), unix.IoctlSetTermios(fd, unix.TCSETS, &unix.Termios{}))
+	err = errors.Join(err, unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Row: terminalRows, Col: terminalColumns}))
 	if err == nil {
 		slave, err = os.OpenFile("/dev/pts/"+strconv.Itoa(number), os.O_WRONLY|unix.O_NOCTTY, 0)
 	}

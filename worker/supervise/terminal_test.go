@@ -14,3 +14,10 @@ func TestRun_GivesCommandATerminalThatLosesNoOutput(t *testing.T) {
 		t.Errorf("output has %d bytes and starts with %.20q, want %d bytes that start with %.20q", len(stdout), stdout, len(want), want)
 	}
 }
+
+func TestRun_GivesTheTerminalASize(t *testing.T) {
+	_, stdout, _ := mustRun(t, shell(t.TempDir(), `stty size <&1`))
+	if want := "50 160\n"; stdout != want {
+		t.Errorf("rows and columns = %q, want %q", stdout, want)
+	}
+}
