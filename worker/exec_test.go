@@ -188,3 +188,41 @@ func TestExec_HidesGPUsThatAPeerOffers(t *testing.T) {
 		t.Errorf("error = %q, want the command to find CUDA_VISIBLE_DEVICES=-1", got)
 	}
 }
+
+func TestExec_AsksForARetryUnlessTheCommandRunsOnce(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		stage   wire.Stage
+		command string
+		want    wire.Cause
+	}{
+		"failure":        {stage: wire.Stage{RunsOnce: true}, command: "exit 1", want: wire.CauseFatal},
+		"missing output": {stage: wire.Stage{RunsOnce: true}, command: "true", want: wire.CauseFatal},
+		"with retries":   {command: "exit 1", want: wire.CauseTask},
+		"missing input": {
+			stage: wire.Stage{RunsOnce: true, Inputs: map[string]string{"in": strings.Repeat("0", 64)}}, command: "true", want: wire.CauseTask,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster()
+			cfg := testConfig(t, c)
+			cfg.Exec = []string{"sh"}
+			n, err := Start(context.Background(), cfg)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer closeNode(t, c, n)
+			s := tc.stage
+			s.Kind = stagekind.Exec
+			s.Settings = []byte(`{"command": ["sh", "-c", "` + tc.command + `"], "outputs": ["out"]}`)
+			c.update(func() {
+				c.assignments["job/run/0"] = wire.Assignment{Task: wire.Task{ID: "job/run/0", Status: wire.Running, Token: c.index + 1}, Stage: s}
+			})
+			c.await(t, "a result", func() bool { return len(c.results) == 1 })
+			if r := c.results[0]; r.Cause != tc.want {
+				t.Errorf("cause of %q = %s, want %s", r.Error, r.Cause, tc.want)
+			}
+		})
+	}
+}

@@ -82,7 +82,7 @@ func (d *decoder) checkExecResources(path string, e *ExecSpec) {
 	}
 }
 
-// CheckCommands checks the programs of commands, and the inputs that they take from built-in stages. ParseSpec does not,
+// CheckCommands checks the programs and outputs of commands, and the inputs that they take from built-in stages. ParseSpec does not,
 // because it must accept the stored job files of earlier releases.
 func (s *Spec) CheckCommands() error {
 	for k, stage := range s.Stages {
@@ -90,9 +90,16 @@ func (s *Spec) CheckCommands() error {
 			return fmt.Errorf("stages[%d].exec.command: %q is a relative path, which no worker runs: use a program's name or its "+
 				"absolute path on the worker, or list your script in exec.inputs and pass it to an interpreter", k, command[0])
 		}
+		if j := slices.IndexFunc(stage.Exec.Outputs, isPattern); j >= 0 {
+			return fmt.Errorf("stages[%d].exec.outputs[%d]: %q is a pattern, which is not expanded: name each file, or the directory "+
+				"that contains the files", k, j, stage.Exec.Outputs[j])
+		}
 	}
 	return s.checkBuiltinOutputs()
 }
+
+// isPattern reports whether a name has a wildcard. Brackets do not count, because they occur in the names of ordinary files.
+func isPattern(name string) bool { return strings.ContainsAny(name, "*?") }
 
 // IsRelativeProgram reports whether a program is given as a relative path, rather than as a name or an absolute path.
 func IsRelativeProgram(program string) bool {

@@ -39,3 +39,25 @@ func TestCheckCommands_RejectsRelativePrograms(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckCommands_RejectsPatternsAsOutputs(t *testing.T) {
+	t.Parallel()
+	for output, wantRejected := range map[string]bool{"ckpt/*.bin": true, "epoch-?.pt": true, "ckpt": false, "fold[1].csv": false} {
+		spec, err := parseCommand("command: [fit], outputs: ['" + output + "']")
+		if err != nil {
+			t.Fatalf("%s: got %v, want a stored file to parse", output, err)
+		}
+		err = spec.CheckCommands()
+		if isRejected := err != nil; isRejected != wantRejected {
+			t.Errorf("%s: error = %v, want rejected = %v", output, err, wantRejected)
+		}
+	}
+}
+
+func TestParseSpec_ExplainsATrailingSlash(t *testing.T) {
+	t.Parallel()
+	_, err := parseCommand("command: [fit], outputs: [ckpt/]")
+	if want := "write ckpt,"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("error = %v, want an error with %q", err, want)
+	}
+}

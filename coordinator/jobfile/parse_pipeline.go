@@ -122,7 +122,9 @@ func (d *decoder) checkExec(path string, e *ExecSpec) {
 	}
 	var names []string
 	take := func(at, name string) {
-		if !LocalFile(name) {
+		if directory, ok := strings.CutSuffix(name, "/"); ok && LocalFile(directory) {
+			d.errorAt(at, "%q ends with a slash: write %s, which may be a file or a directory", name, directory)
+		} else if !LocalFile(name) {
 			d.errorAt(at, "%q is not a relative path inside the stage's directory", name)
 		} else if slices.Contains(names, name) {
 			d.errorAt(at, "%q is already the name of another input or output", name)

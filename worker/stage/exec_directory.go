@@ -5,52 +5,51 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"path"
 	"path/filepath"
 
-	"cohort/coordinator/jobfile"
-	"cohort/dataplane/lake"
+	"cohort/dataplane/storage/dirzip"
 	"cohort/worker/task"
 )
 
-// fetchDirectory unpacks a zip archive into the directory with the given name.
-func (w *workDir) fetchDirectory(ctx context.Context, blobs lake.Blobs, name, hash string) error {
-	const packed = jobfile.TemporaryFolder + "/input.zip"
-	if err := w.fetchOne(ctx, blobs, packed, hash); err != nil {
-		return err
-	}
-	defer w.root.Remove(packed) //nolint:errcheck // the whole directory is removed later
-	archive, err := zip.OpenReader(filepath.Join(w.dir, packed))
-	if errors.Is(err, zip.ErrFormat) {
+// unpackInput replaces a fetched input with its directory, if it is another stage's output directory or if the job declares it
+// as a directory. Any other input stays a file.
+func (w *workDir) unpackInput(ctx context.Context, name string, isDeclared bool) error {
+	archive, err := zip.OpenReader(filepath.Join(w.dir, name))
+	switch {
+	case err != nil && !isDeclared:
+		return nil
+	case errors.Is(err, zip.ErrFormat):
 		return task.Inputf("the input has directory: true, but is not a zip archive")
-	}
-	if err != nil {
+	case err != nil:
 		return err
 	}
 	defer archive.Close() //nolint:errcheck // read only
-	for _, entry := range archive.File {
-		if entry.FileInfo().IsDir() {
-			continue
-		}
-		if !fs.ValidPath(entry.Name) {
-			return task.Inputf("the archive's file %q is not a relative path inside the directory", entry.Name)
-		}
-		if err := w.unpackFile(ctx, path.Join(name, entry.Name), entry); err != nil {
-			return err
-		}
+	if !isDeclared && !dirzip.IsOutput(&archive.Reader) {
+		return nil
 	}
-	return nil
+	if err := errors.Join(w.root.Remove(name), w.root.Mkdir(name, 0o700)); err != nil { // the open archive stays readable
+		return err
+	}
+	err = dirzip.Read(ctx, &archive.Reader, func(entry dirzip.Entry, content io.Reader) error {
+		return w.unpackEntry(path.Join(name, entry.Name), entry, content)
+	})
+	if errors.Is(err, dirzip.ErrUnsafeName) {
+		return task.Inputf("%v", err)
+	}
+	return err
 }
 
-func (w *workDir) unpackFile(ctx context.Context, name string, entry *zip.File) error {
-	content, err := entry.Open()
-	if err != nil {
-		return err
+func (w *workDir) unpackEntry(name string, entry dirzip.Entry, content io.Reader) error {
+	if entry.Mode.IsDir() {
+		return w.root.MkdirAll(name, 0o700)
 	}
-	defer content.Close() //nolint:errcheck // read only
-	return w.writeFile(name, func(file io.Writer) error {
-		_, err := io.Copy(file, lake.ContextReader(ctx, content))
+	err := w.writeFile(name, func(file io.Writer) error {
+		_, err := io.Copy(file, content)
 		return err
 	})
+	if err != nil || !entry.IsExecutable() {
+		return err
+	}
+	return w.root.Chmod(name, 0o700)
 }

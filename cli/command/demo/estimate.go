@@ -10,11 +10,11 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"time"
 
 	"cohort/bench"
 	"cohort/cli/humanize"
-	"cohort/cli/upload"
 	"cohort/coordinator/jobfile"
 	"cohort/dkt/simulate"
 	"cohort/kernels/cpu"
@@ -113,7 +113,7 @@ func estimateRows(ctx context.Context, path string) (float64, error) {
 	var size int64
 	var files int
 	first := ""
-	err = upload.EachFile(path, func(file string) error {
+	err = eachFile(path, func(file string) error {
 		info, err := os.Stat(file)
 		if err != nil {
 			return err
@@ -155,4 +155,20 @@ func bytesPerRow(path string) (float64, error) {
 		return packedRow, nil
 	}
 	return float64(len(sample)) / float64(lines), nil
+}
+
+// eachFile calls visit for each regular file below a directory, in lexical order. It skips names that begin with a dot.
+func eachFile(dir string, visit func(path string) error) error {
+	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		hidden := path != dir && strings.HasPrefix(d.Name(), ".")
+		switch {
+		case err != nil:
+			return err
+		case hidden && d.IsDir():
+			return fs.SkipDir
+		case hidden || !d.Type().IsRegular():
+			return nil
+		}
+		return visit(path)
+	})
 }

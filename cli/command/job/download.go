@@ -3,9 +3,7 @@ package job
 import (
 	"context"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +15,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/storage/durable"
 )
 
 func (p *program) jobDownloadCommand() *cli.Command {
@@ -25,13 +22,15 @@ func (p *program) jobDownloadCommand() *cli.Command {
 	c := p.Command("download", "JOB STAGE [OUTPUT]...", "download the output files of a stage", session.ClientFlags(to), p.jobDownload)
 	c.Description = jobHelp + `
 
-Downloads the named outputs, or all of them, and replaces files of the same names. For a built-in
-stage, it omits the outputs that describe students. Use "cohort data export" or
-"cohort job predictions" for those, so that erasure certificates list the export.`
+Downloads the named outputs, or all of them, and replaces files of the same names. An output
+directory is merged into an existing directory, whose other files remain. A command that failed or
+timed out may have incomplete outputs. For a built-in stage, the download omits the outputs that
+describe students. Use "cohort data export" or "cohort job predictions" for those, so that erasure
+certificates list the export.`
 	return c
 }
 
-// downloadedFile is an output that has been written to a local file.
+// downloadedFile is an output that has been written to a local file or directory.
 type downloadedFile struct {
 	Name string `json:"name"`
 	Path string `json:"path"`
@@ -55,17 +54,46 @@ func (p *program) jobDownload(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var files []downloadedFile
+	if stage.Kind == stagekind.Exec && stage.Status != wire.Done {
+		p.Inform("warning: stage %s did not succeed, so its outputs may be incomplete", stage.Name)
+	}
+	files := []downloadedFile{}
+	var erased []string
 	for _, name := range names {
 		file := downloadedFile{Name: name, Path: filepath.Join(c.String("to"), filepath.FromSlash(name)), Hash: stage.Outputs[name]}
-		if err := downloadBlob(c.Context, api, file.Hash, file.Path); err != nil {
+		if file.Hash == wire.ErasedFile {
+			erased = append(erased, name)
+			continue
+		}
+		if err := p.downloadOutput(c.Context, api, file); err != nil {
 			return fmt.Errorf("download output %s: %w", name, err)
 		}
-		p.Inform("wrote %s", file.Path)
 		files = append(files, file)
+	}
+	if len(erased) > 0 {
+		return notFoundf("an erasure has deleted %s, because stage %s had read an erased student's data: run the job again",
+			strings.Join(erased, ", "), stage.Name)
 	}
 	if p.Format == "json" {
 		return p.PrintJSON(files)
+	}
+	return nil
+}
+
+func (p *program) downloadOutput(ctx context.Context, api *client.Client, file downloadedFile) error {
+	content, err := api.Blobs().Get(ctx, file.Hash)
+	if err != nil {
+		return err
+	}
+	defer content.Close() //nolint:errcheck // read only
+	isMerged, err := saveOutput(ctx, content, file.Path)
+	switch {
+	case err != nil:
+		return err
+	case isMerged:
+		p.Inform("wrote into the existing directory %s; files of other names remain", file.Path)
+	default:
+		p.Inform("wrote %s", file.Path)
 	}
 	return nil
 }
@@ -112,20 +140,4 @@ func isDownloadable(kind stagekind.Kind, name string) bool {
 
 func notFoundf(format string, args ...any) error {
 	return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf(format, args...)}
-}
-
-// downloadBlob writes a blob to a file, which appears only once its hash has been verified.
-func downloadBlob(ctx context.Context, api *client.Client, hash, path string) error {
-	content, err := api.Blobs().Get(ctx, hash)
-	if err != nil {
-		return err
-	}
-	defer content.Close() //nolint:errcheck // read only
-	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
-		return err
-	}
-	return durable.ReplaceShared(filepath.Dir(path), path, 0o644, func(w io.Writer) error {
-		_, err := io.Copy(w, content)
-		return err
-	})
 }

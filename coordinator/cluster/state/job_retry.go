@@ -160,6 +160,7 @@ func (v *View) IsRetryable(j *wire.Job) bool {
 // failsAgain reports whether a failed stage has rejected inputs that a retry cannot change. A user can repair what lies outside
 // the job, such as a source, a program or the workers of a deployment, but not an uploaded file.
 func failsAgain(s *wire.Stage) bool {
-	isRepairable := stagekind.Of(s.Kind).FailsExternally && s.Inputs["events"] == ""
+	readsUpload := s.Kind != stagekind.Exec && s.Inputs["events"] != "" // a command's inputs may have any name
+	isRepairable := stagekind.Of(s.Kind).FailsExternally && !readsUpload
 	return s.Cause == wire.CauseGate || (s.Cause == wire.CauseFatal && !isRepairable)
 }

@@ -122,12 +122,14 @@ func TestJobView_IsRetryableOnlyIfARetryMaySucceed(t *testing.T) {
 		"a failed gate":     {kind: stagekind.Noop, cause: wire.CauseGate},
 		"an invalid upload": {kind: stagekind.Extract, inputs: upload, cause: wire.CauseFatal},
 		"an invalid source": {kind: stagekind.Extract, cause: wire.CauseFatal, want: true},
+		"a failed command":  {kind: stagekind.Exec, inputs: upload, cause: wire.CauseFatal, want: true},
 		"a failed rollout":  {kind: stagekind.Promote, cause: wire.CauseFatal, want: true},
 		"a refused export":  {kind: stagekind.Export, cause: wire.CauseFatal, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLog(t)
-			l.node("a", "s-a", 1)
+			node := wire.Node{ID: "a", Session: "s-a", Exec: true, Resources: wire.Resources{Cores: 1, MemoryMB: 1000}}
+			l.must(wire.CmdRegisterNode, wire.RegisterNode{Node: node})
 			stage := batch("s")
 			stage.Kind = tc.kind
 			stage.Inputs = tc.inputs

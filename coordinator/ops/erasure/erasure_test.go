@@ -272,3 +272,19 @@ func TestErasure_DoesNotParseExecOutputAsManifest(t *testing.T) {
 		}
 	}
 }
+
+func TestErasure_DeletesOutputsOfAFailedCommand(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	_, withAda := c.dataset("ada")
+	c.end("import", c.begin("import", stagekind.Import, nil), map[string]string{"dataset": withAda.ID}, withAda)
+	token := c.begin("own", stagekind.Exec, map[string]string{"answers.csv": withAda.ID})
+	hash := c.write("an archive of checkpoints")
+	c.apply(wire.CmdTaskResult, wire.TaskResult{
+		Task: "own/s/0", Token: token, Cause: wire.CauseFatal, Error: "exit code 1", Outputs: map[string]string{"checkpoints": hash},
+	})
+	c.forget("ada")
+	if successor, isErased := c.find().Replaced[hash]; !isErased || successor != "" {
+		t.Errorf("erased = %t with the successor %q, want the output deleted", isErased, successor)
+	}
+}

@@ -48,6 +48,8 @@ func TestExpand_ExecStagesDependOnProducersOfTheirInputs(t *testing.T) {
 		one(wire.Stage{Name: "say", Kind: stagekind.Exec, After: []string{"join"}, Inputs: map[string]string{"w": "join/z"}, Retries: 2, Timeout: 1}, `{"command":["say"],"outputs":null}`),
 		one(wire.Stage{Name: "rest", Kind: stagekind.Noop, After: []string{"say"}, Retries: 2, Timeout: 7_200_000}, `{}`),
 	}
+	want[1].RunsOnce = true // the stages low and say set no retries
+	want[3].RunsOnce = true
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}

@@ -1,4 +1,4 @@
-package worker
+package task
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// stageTimeoutError ends an attempt that takes longer than its stage allows.
-type stageTimeoutError struct {
+// TimeoutError ends an attempt that takes longer than its stage allows.
+type TimeoutError struct {
 	stage string
 	limit time.Duration
 }
@@ -18,16 +18,16 @@ type stageTimeoutError struct {
 var zeroParts = regexp.MustCompile(`([hm])(?:0m)?0s$`)
 
 // Error omits zero units from the limit: 10m, not 10m0s.
-func (e *stageTimeoutError) Error() string {
+func (e *TimeoutError) Error() string {
 	return fmt.Sprintf("stage %s took longer than %s", e.stage, zeroParts.ReplaceAllString(e.limit.String(), "$1"))
 }
 
-// withStageTimeout returns a context that ends after the stage's timeout, if the stage has one. The caller must call
+// WithTimeout returns a context that ends after the stage's timeout, if the stage has one. The caller must call
 // the returned cancel function.
-func withStageTimeout(work context.Context, s wire.Stage) (context.Context, context.CancelFunc) {
+func WithTimeout(work context.Context, s wire.Stage) (context.Context, context.CancelFunc) {
 	if s.Timeout <= 0 {
 		return work, func() {}
 	}
 	limit := time.Duration(s.Timeout) * time.Millisecond
-	return context.WithTimeoutCause(work, limit, &stageTimeoutError{s.Name, limit})
+	return context.WithTimeoutCause(work, limit, &TimeoutError{s.Name, limit})
 }

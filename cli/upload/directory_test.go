@@ -1,0 +1,43 @@
+package upload
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"cohort/dataplane/storage/dirzip"
+)
+
+func TestOpenClientFile_RefusesVisibleLinksThatCannotBeFollowed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		link, target string
+		want         error
+	}{
+		{link: "linked", target: "net.py"},
+		{link: ".hidden", target: "missing"},
+		{link: "broken", target: "missing", want: dirzip.ErrBrokenLink},
+		{link: "again", target: ".", want: dirzip.ErrLoop},
+	} {
+		t.Run(c.link, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			err := errors.Join(os.WriteFile(filepath.Join(dir, "net.py"), nil, 0o600), os.Symlink(c.target, filepath.Join(dir, c.link)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			file, err := OpenClientFile(t.Context(), dir, false)
+			if err == nil {
+				err = file.Close()
+			}
+			if !errors.Is(err, c.want) {
+				t.Fatalf("error = %v, want %v", err, c.want)
+			}
+			if err != nil && !strings.Contains(err.Error(), ": "+c.link+": ") {
+				t.Errorf("error = %v, want it to name %s", err, c.link)
+			}
+		})
+	}
+}
