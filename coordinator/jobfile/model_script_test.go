@@ -67,6 +67,7 @@ func TestScriptModel_NeedsACommandsOutput(t *testing.T) {
 	} {
 		wantOneError(t, want, scriptJob, set)
 	}
+	wantOneError(t, "creates a cycle", strings.Replace(scriptJob, "validate/answers", "evaluate/predictions", 1))
 	wantOneError(t, `needs "kind: pipeline"`, scriptJob, "kind=graph")
 	wantOneError(t, "model.kind: script has no stage train", strings.Replace(scriptJob, "validate/answers", "train/weights", 1))
 }

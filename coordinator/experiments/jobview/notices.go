@@ -81,7 +81,7 @@ func adviseOnWeakModel(r wire.ResultSummary) string {
 	case r.Kind == "": // the defaults of dkt usually lose to this baseline too
 		return "try model: {kind: rekt}"
 	case r.Kind == jobfile.Script:
-		return "check the script's log, and that each row's p predicts the answer at that row's position"
+		return "the regression also uses each answer's item; if your model does too, check the script's log"
 	case len(r.ChangedSettings) > 0:
 		return fmt.Sprintf("the job file changes %s; try the defaults first; otherwise, %s", strings.Join(r.ChangedSettings, ", "), fewAnswers)
 	}
