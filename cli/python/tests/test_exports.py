@@ -1,4 +1,4 @@
-"""Exports of answers and features, and their guide, with a real cluster."""
+"""Exports of answers and features, and their guides, with a real cluster."""
 
 import json
 import os
@@ -20,7 +20,22 @@ import cohort
 from cohort.local import find_binary
 from cohort.transport import pause
 
-GUIDE = Path(__file__).parents[2] / "docs" / "exports.md"
+DOCS = Path(__file__).parents[2] / "docs"
+# PyTorch is too large for CI, so this script stands in for the manual's. It also logs a run, as the manual advises.
+SCRIPT_WITHOUT_TORCH = """
+import os
+os.environ.update(MLFLOW_TRACKING_URI="http://ADDR", MLFLOW_DISABLE_TELEMETRY="true")
+import mlflow
+import pandas as pd
+
+answers = pd.read_parquet("answers.parquet")
+right_before = answers.groupby("student")["correct"].cumsum() - answers["correct"]
+answers.assign(p=(right_before + 1) / (answers["position"] + 1)).to_parquet("predictions.parquet")
+open("model.pt", "w").close()
+with mlflow.start_run(run_name="own"):
+    mlflow.log_input(mlflow.data.from_pandas(answers, name="answers", digest=os.environ["COHORT_DATASET"][:12]))
+    mlflow.log_metric("test_auc", 0.5)
+"""
 REAL_LOGS = {
     "assist2009_events.csv.gz": {"time": "order_id"},
     "algebra2005_events.csv.gz": {"time": "time", "order": "row"},
@@ -132,14 +147,12 @@ class ExportTest(unittest.TestCase):
                 self.run_feature_job(job, Path(os.environ["COHORT_TEST_DATA"], file), columns)
                 self.assert_exports_agree(job)
 
-    def follow_guide(self) -> str:
-        """Save or run each example of the guide, and return what the examples print."""
-        page = GUIDE.read_text().replace("127.0.0.1:7070", self.addr)
-        page = page.replace("env: [", "env: [MLFLOW_DISABLE_TELEMETRY=true, OMP_NUM_THREADS=1, ")
+    def follow_guide(self, page: str, replaced: dict[str, str]) -> str:
+        """Save or run each example of a guide, and return what they print. replaced has other contents for files."""
         printed = ""
         for introduction, language, code in re.findall(r"(?ms)(.*?)^```(\w+)\n(.*?)^```", page):
             if saved := re.search(r"Save .* as `(.+?)`", introduction):
-                (self.directory / saved[1]).write_text(code)
+                (self.directory / saved[1]).write_text(replaced.get(saved[1], code))
             else:
                 printed += self.run_code(code, {"sh": "sh -e", "python": "python3"}[language])
         return printed
@@ -153,19 +166,23 @@ class ExportTest(unittest.TestCase):
             runs = json.load(response)["runs"]
         return {r["info"]["run_name"]: m["value"] for r in runs for m in r["data"]["metrics"] if m["key"] == "test_auc"}
 
-    def test_guide_compares_a_model_on_the_same_answers(self) -> None:
-        printed = self.follow_guide()
+    def test_guide_loads_the_features(self) -> None:
+        printed = self.follow_guide((DOCS / "exports.md").read_text(), {})
         self.assertIn("500 students", printed.splitlines())
+
+    def test_guide_compares_a_script_on_the_same_answers(self) -> None:
+        self.run_code("cohort data simulate events.csv --students 500")
+        example, _ = (DOCS / "scripts.md").read_text().split("## Rules for predictions")
+        printed = self.follow_guide(example, {"lstm.py": SCRIPT_WITHOUT_TORCH.replace("ADDR", self.addr)})
+        self.assertRegex(printed, r"diff_low +- +-?0\.\d+")
+        self.assertEqual(len(self.client.predictions("lstm")), len(self.client.predictions("rekt")))
         aucs = self.read_test_aucs()
-        tested = len(self.client.predictions("compare"))
-        self.assertIn(f"test AUC {aucs['boosting']:.4f} on {tested} answers", printed)
-        self.assertEqual(len(aucs), 2)
-        self.assertLess(max(aucs.values()) - min(aucs.values()), 0.05)
-        print(f"test AUCs on {tested} answers: {aucs}")
+        self.assertIn("own", aucs)
+        self.assertEqual(len(aucs), 3)
 
         student = pd.read_csv(self.directory / "events.csv")["user_id"][0]
         self.run_code(f"cohort student forget --yes {student}")
         deadline = time.monotonic() + 60
-        while "boosting" in self.read_test_aucs():
+        while "own" in self.read_test_aucs():
             self.assertLess(time.monotonic(), deadline, "the erasure has not deleted the script's run")
             pause(0.1)
