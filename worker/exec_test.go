@@ -226,3 +226,34 @@ func TestExec_AsksForARetryUnlessTheCommandRunsOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestExec_KeepsOutputsAfterATimeout(t *testing.T) {
+	t.Parallel()
+	c := newCluster()
+	cfg := testConfig(t, c)
+	cfg.Exec = []string{"sh"}
+	n, err := Start(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeNode(t, c, n)
+	s := wire.ExecSettings{Command: []string{"sh", "-c", "echo x > out; echo saved; sleep 1000"}, Outputs: []string{"out"}}
+	var r wire.TaskResult
+	for k, isSaved := 0, false; !isSaved; k++ { // on a busy machine, a short timeout may end before the command has saved
+		c.execTask(t, 200*time.Millisecond<<k, s)
+		c.await(t, "a timeout", func() bool {
+			if len(c.results) <= k {
+				return false
+			}
+			r = c.results[k]
+			isSaved = c.hasLogLine("saved")
+			return true
+		})
+	}
+	if !strings.Contains(r.Error, "took longer than") {
+		t.Errorf("error = %q, want the timeout", r.Error)
+	}
+	if r.Outputs["out"] == "" {
+		t.Errorf("outputs = %v, want out", r.Outputs)
+	}
+}
