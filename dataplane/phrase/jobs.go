@@ -39,3 +39,6 @@ const (
 	WrongKey  Template = "item %s of model %s probably has a wrong answer key"
 	WrongKeys Template = "%d items of model %s probably have a wrong answer key"
 )
+
+// Capability precedes a GPU's compute capability in a finding of "cohort doctor".
+const Capability = "compute capability "

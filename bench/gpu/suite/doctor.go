@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/host"
 )
 
@@ -57,9 +57,8 @@ func judgeFirstGPU(findings []finding, r *result) error {
 			continue
 		}
 		r.Machine.GPU, r.Detail, _ = strings.Cut(f.Detail, ": ")
-		if match := regexp.MustCompile(`compute capability ([0-9.]+)`).FindStringSubmatch(r.Machine.GPU); match != nil {
-			r.Machine.Capability, _ = strconv.ParseFloat(match[1], 64) // 0 means unknown
-		}
+		_, capability, _ := strings.Cut(r.Machine.GPU, phrase.Capability)
+		r.Machine.Capability, _ = strconv.ParseFloat(capability, 64) // 0 means unknown
 		if f.Status != "ok" {
 			return errors.New(r.Detail)
 		}

@@ -221,7 +221,7 @@ func (r result) firstStepSeconds() float64 {
 
 // torchScript is like the example in the manual's page on scripts. Its argument is the device.
 const torchScript = `import os, sys, torch
-assert os.environ["CUDA_VISIBLE_DEVICES"], "the stage has no GPU"
+assert os.environ["CUDA_VISIBLE_DEVICES"] not in ("", "-1"), "the stage has no GPU"
 x = torch.randn(1000, 8, device=sys.argv[1])
 y = x.sum(dim=1, keepdim=True)
 model = torch.nn.Linear(8, 1).to(x.device)

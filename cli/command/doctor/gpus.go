@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/phrase"
 	"cohort/dataplane/support/bytesize"
 	"cohort/kernels/cuda"
 	"cohort/worker/device"
@@ -21,7 +22,7 @@ func checkGPUs(ctx context.Context) []finding {
 
 func trainOnGPUs(ctx context.Context, gpus []wire.GPU, open device.OpenGPU) (list []finding) {
 	for k, gpu := range gpus {
-		name := fmt.Sprintf("%s, %s, compute capability %.1f", gpu.Name, bytesize.Format(gpu.MemoryMB<<20), gpu.Capability)
+		name := fmt.Sprintf("%s, %s, "+phrase.Capability+"%.1f", gpu.Name, bytesize.Format(gpu.MemoryMB<<20), gpu.Capability)
 		f := finding{fmt.Sprintf("gpu %d", k), "ok", name + ": training gives the same weights as on the CPU"}
 		if err := device.CheckGPU(ctx, open, cuda.Options{Ordinal: k}); err != nil {
 			f.Status = "bad"
