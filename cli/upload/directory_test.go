@@ -10,7 +10,7 @@ import (
 	"cohort/dataplane/storage/dirzip"
 )
 
-func TestOpenClientFile_RefusesVisibleLinksThatCannotBeFollowed(t *testing.T) {
+func TestOpenClientFile_RefusesOnlyLoops(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		link, target string
@@ -18,7 +18,7 @@ func TestOpenClientFile_RefusesVisibleLinksThatCannotBeFollowed(t *testing.T) {
 	}{
 		{link: "linked", target: "net.py"},
 		{link: ".hidden", target: "missing"},
-		{link: "broken", target: "missing", want: dirzip.ErrBrokenLink},
+		{link: "broken", target: "missing"},
 		{link: "again", target: ".", want: dirzip.ErrLoop},
 	} {
 		t.Run(c.link, func(t *testing.T) {

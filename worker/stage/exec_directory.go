@@ -44,6 +44,9 @@ func (w *workDir) unpackEntry(name string, entry dirzip.Entry, content io.Reader
 	if entry.Mode.IsDir() {
 		return w.root.MkdirAll(name, 0o700)
 	}
+	if entry.IsBrokenLink { // the target's directory is missing too, so the command cannot create a file through the link
+		return errors.Join(w.root.MkdirAll(path.Dir(name), 0o700), w.root.Symlink(".missing/target", name))
+	}
 	err := w.writeFile(name, func(file io.Writer) error {
 		_, err := io.Copy(file, content)
 		return err

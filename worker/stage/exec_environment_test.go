@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/storage/dirzip"
 )
 
 // printed runs a command with the granted resources, and returns its output.
@@ -133,6 +134,21 @@ func TestExec_UnpacksDirectories(t *testing.T) {
 
 	if got, want := b.get(r.Outputs["out"]), "net.pylayers/gru.py"; got != want {
 		t.Errorf("the command read %q, want %q", got, want)
+	}
+}
+
+func TestExec_KeepsABrokenLinkBroken(t *testing.T) {
+	t.Parallel()
+	var packed strings.Builder
+	w := zip.NewWriter(&packed)
+	if err := errors.Join(dirzip.Write(t.Context(), w, "", []dirzip.Entry{{Name: "logs/link", IsBrokenLink: true}}), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	b := newCommandRunner(t)
+	s := script("test -L lib/logs/link && ! test -e lib/logs/link")
+	s.Directories = []string{"lib"}
+	if _, err := b.run(stagekind.Exec, s, map[string]string{"lib": b.put(packed.String())}); err != nil {
+		t.Errorf("the command found no broken link: %v", err)
 	}
 }
 

@@ -39,5 +39,12 @@ class PackDirectoryTest(unittest.TestCase):
         for target, error in {"..": ValueError, "link": ValueError, "missing": FileNotFoundError}.items():
             link.symlink_to(target)
             with self.subTest(target), self.assertRaisesRegex(error, "logs/link: "):
-                self.executable_by_name()
+                self.executable_by_name(is_input=target != "missing")
             link.unlink()
+
+    def test_an_input_keeps_a_broken_link(self) -> None:
+        (self.project / "link").symlink_to("missing")
+        with pack_directory(self.project, is_input=True) as packed, zipfile.ZipFile(packed) as archive:
+            entry = archive.getinfo("link")
+        self.assertTrue(stat.S_ISLNK(entry.external_attr >> 16))
+        self.assertEqual(entry.file_size, 0)

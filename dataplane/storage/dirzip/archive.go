@@ -39,6 +39,12 @@ func writeEntry(ctx context.Context, w *zip.Writer, dir string, entry Entry) err
 		_, err := w.Create(entry.Name + "/")
 		return err
 	}
+	if entry.IsBrokenLink {
+		header := &zip.FileHeader{Name: entry.Name}
+		header.SetMode(fs.ModeSymlink)
+		_, err := w.CreateHeader(header)
+		return err
+	}
 	file, err := os.Open(filepath.Join(dir, entry.Name))
 	if err != nil {
 		return err
@@ -63,6 +69,7 @@ var ErrUnsafeName = errors.New("is not a relative path inside the directory")
 func Read(ctx context.Context, r *zip.Reader, visit func(entry Entry, content io.Reader) error) error {
 	for _, file := range r.File {
 		entry := Entry{Name: strings.TrimSuffix(file.Name, "/"), Mode: file.Mode()}
+		entry.IsBrokenLink = entry.Mode.Type() == fs.ModeSymlink && file.UncompressedSize64 == 0
 		if !fs.ValidPath(entry.Name) || !filepath.IsLocal(entry.Name) {
 			if entry.Mode.IsDir() { // some programs write an entry for "/"
 				continue

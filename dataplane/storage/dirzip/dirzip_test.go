@@ -21,7 +21,7 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-func includeAll(_ string, problem error) (bool, error) { return true, problem }
+func includeAll(string, error) (bool, error) { return true, nil }
 
 func packDirectory(t *testing.T, dir string) []byte {
 	t.Helper()
@@ -40,6 +40,7 @@ func TestArchive_KeepsLinkedFilesExecutablesAndEmptyDirectories(t *testing.T) {
 		os.WriteFile(filepath.Join(dir, "run.sh"), []byte("true"), 0o700),
 		os.Mkdir(filepath.Join(dir, "logs"), 0o700),
 		os.Symlink(filepath.Join(other, "a.txt"), filepath.Join(dir, "file")),
+		os.Symlink("missing", filepath.Join(dir, "broken")),
 		os.Symlink(other, filepath.Join(dir, "once")),
 		os.Symlink(other, filepath.Join(dir, "twice")),
 	)
@@ -48,17 +49,18 @@ func TestArchive_KeepsLinkedFilesExecutablesAndEmptyDirectories(t *testing.T) {
 	must(t, err)
 
 	type file struct {
-		Name, Content       string
-		IsDir, IsExecutable bool
+		Name, Content                     string
+		IsDir, IsExecutable, IsBrokenLink bool
 	}
 	var got []file
 	must(t, dirzip.Read(t.Context(), archive, func(entry dirzip.Entry, content io.Reader) error {
 		text, err := io.ReadAll(content)
-		got = append(got, file{entry.Name, string(text), entry.Mode.IsDir(), entry.IsExecutable()})
+		got = append(got, file{entry.Name, string(text), entry.Mode.IsDir(), entry.IsExecutable(), entry.IsBrokenLink})
 		return err
 	}))
 
 	want := []file{
+		{Name: "broken", IsBrokenLink: true},
 		{Name: "file", Content: "autumn"},
 		{Name: "logs", IsDir: true},
 		{Name: "once/a.txt", Content: "autumn"},

@@ -1,7 +1,7 @@
 // Package dirzip packs the input and output directories of commands into zip archives, and reads them back.
 //
-// An archive has regular files, their executable bits, and empty directories. It has no links, because a link is replaced by its
-// target, and no times, so that equal directories produce equal bytes.
+// An archive has regular files, their executable bits, and empty directories. A link is replaced by its target, and a broken link
+// keeps only its name. An archive has no times, so that equal directories produce equal bytes.
 package dirzip
 
 import (
@@ -20,17 +20,19 @@ var ErrLoop = errors.New("symbolic links form a loop")
 // ErrBrokenLink means that a link has no target.
 var ErrBrokenLink = errors.New("the target of the symbolic link does not exist")
 
-// Entry is a regular file or an empty directory.
+// Entry is a regular file, an empty directory or a broken link.
 type Entry struct {
 	Name string // relative path, with slashes
 	Mode fs.FileMode
+
+	IsBrokenLink bool
 }
 
 // IsExecutable reports whether the entry is a file that its owner may execute.
 func (e Entry) IsExecutable() bool { return e.Mode.IsRegular() && e.Mode&0o100 != 0 }
 
 // Filter decides whether List includes a file or enters a directory. If problem is not nil, the name cannot be followed, and
-// is never included. An error ends the listing.
+// can be included only if it is a broken link. An error ends the listing.
 type Filter func(name string, problem error) (include bool, err error)
 
 // List returns the entries below a directory in lexical order. It follows links, and omits sockets, pipes and devices.
@@ -67,6 +69,9 @@ func (l *lister) addChildren(name string, ancestors []fs.FileInfo) error {
 func (l *lister) add(name string, ancestors []fs.FileInfo) error {
 	info, problem := follow(filepath.Join(l.dir, name), ancestors)
 	include, err := l.filter(name, problem)
+	if include && errors.Is(problem, ErrBrokenLink) {
+		l.entries = append(l.entries, Entry{Name: name, Mode: fs.ModeSymlink, IsBrokenLink: true})
+	}
 	if err != nil || problem != nil || !include {
 		return err
 	}
