@@ -93,8 +93,10 @@ func (c *console) flush() {
 func (c *console) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.out.endLine()
-	c.err.endLine()
+	for _, stream := range []*outputStream{c.out, c.err} {
+		stream.endLine()
+		stream.watchForStall()
+	}
 	if n := c.omitted - len(c.omittedTail); n > 0 {
 		c.pending = append(c.pending, fmt.Sprintf("(%d lines left out)", n))
 	}

@@ -18,10 +18,12 @@ type outputStream struct {
 	prefix  string // prefix of its log lines
 	maxLine int    // bytes kept per line; exceeds the logged length, so that a secret that straddles the cut is still redacted
 
-	line       []byte    // the current line, so far
-	isLogged   bool      // whether the log has the line in its current state
-	isReturned bool      // whether the cursor has returned to the start of the line, so that further text replaces it
-	nextRedraw time.Time // the earliest time at which a redrawn line is logged again
+	line       []byte      // the current line, so far
+	isLogged   bool        // whether the log has the line in its current state
+	isReturned bool        // whether the cursor has returned to the start of the line, so that further text replaces it
+	nextRedraw time.Time   // the earliest time at which a redrawn line is logged again
+	isRedrawn  bool        // whether the cursor has returned since the last newline
+	stall      *time.Timer // calls logStalledLine; nil until a line is redrawn
 	escape     escapeParser
 }
 
@@ -41,7 +43,29 @@ func (p *outputStream) Write(b []byte) (int, error) {
 		b = b[p.consume(b):]
 	}
 	p.console.flush()
+	p.watchForStall()
 	return n, nil
+}
+
+// watchForStall restarts the timer for a redrawn line, or stops it if the log is up to date.
+func (p *outputStream) watchForStall() {
+	if p.stall != nil {
+		p.stall.Stop()
+	}
+	if p.isRedrawn && !p.isLogged {
+		p.stall = time.AfterFunc(redrawInterval, p.logStalledLine)
+	}
+}
+
+// logStalledLine logs a progress bar that has stopped moving, which says where a command hangs.
+func (p *outputStream) logStalledLine() {
+	p.console.mu.Lock()
+	defer p.console.mu.Unlock()
+	p.console.refill()
+	if p.isRedrawn {
+		p.logRedrawnLine()
+	}
+	p.console.flush()
 }
 
 // consume processes the text or the control byte at the start of b, and returns its length.
@@ -92,12 +116,19 @@ func (p *outputStream) appendText(b []byte) {
 	if p.isReturned {
 		p.startLine()
 	}
+	p.isLogged = false
 	p.line = append(p.line, b[:min(len(b), p.maxLine-len(p.line))]...)
 }
 
-// returnCursor moves the cursor to the start of the line. It logs the line once in every redrawInterval.
+// returnCursor moves the cursor to the start of the line.
 func (p *outputStream) returnCursor() {
 	p.isReturned = true
+	p.isRedrawn = true
+	p.logRedrawnLine()
+}
+
+// logRedrawnLine logs the current line once in every redrawInterval.
+func (p *outputStream) logRedrawnLine() {
 	now := p.console.refilled
 	if !now.Before(p.nextRedraw) && p.logLine() {
 		p.nextRedraw = now.Add(redrawInterval)
@@ -108,6 +139,7 @@ func (p *outputStream) returnCursor() {
 func (p *outputStream) endLine() {
 	p.logLine()
 	p.startLine()
+	p.isRedrawn = false
 }
 
 func (p *outputStream) startLine() {

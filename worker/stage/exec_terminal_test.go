@@ -73,3 +73,25 @@ func TestConsole_LogsARedrawnLineEveryTenSeconds(t *testing.T) {
 		t.Errorf("lines (-want +got):\n%s", diff)
 	}
 }
+
+func TestConsole_LogsAProgressBarThatHasStalled(t *testing.T) {
+	t.Parallel()
+	for _, output := range []string{"1\r2\r", "\r1\r2"} {
+		synctest.Test(t, func(t *testing.T) {
+			var got []string
+			c := collectingConsole(&got)
+			fmt.Fprint(c.out, output)
+			<-time.After(3 * redrawInterval)
+			c.mu.Lock()
+			if diff := cmp.Diff([]string{"2"}, got); diff != "" {
+				t.Errorf("%q: lines (-want +got):\n%s", output, diff)
+			}
+			c.mu.Unlock()
+			fmt.Fprint(c.out, "\r3")
+			c.close()
+			if diff := cmp.Diff([]string{"2", "3"}, got); diff != "" {
+				t.Errorf("%q: lines at the end (-want +got):\n%s", output, diff)
+			}
+		})
+	}
+}
