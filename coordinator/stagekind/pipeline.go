@@ -111,7 +111,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.ReliablePredictions,
 			featurelevel.StudentGroups, featurelevel.CheckedSplits, featurelevel.DividedStages, featurelevel.BalancedEvaluations,
-			featurelevel.SmallFolds,
+			featurelevel.SmallFolds, featurelevel.ScriptModels,
 		},
 		Reusable: true, AllCores: true,
 		Inputs: contents{

@@ -15,7 +15,7 @@ func TestVersionAt_RisesWhereOldWorkersLackRules(t *testing.T) {
 		stagekind.Extract:  featurelevel.FullExports,
 		stagekind.Validate: featurelevel.UnusableRows,
 		stagekind.Promote:  featurelevel.OrderedReleases,
-		stagekind.Test:     featurelevel.SmallFolds,
+		stagekind.Test:     featurelevel.ScriptModels,
 		stagekind.Cross:    featurelevel.SmallFolds,
 		stagekind.Train:    featurelevel.EarlyStopping,
 		stagekind.Trial:    featurelevel.EarlyStopping,
