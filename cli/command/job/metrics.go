@@ -49,7 +49,7 @@ func (p *program) jobMetrics(c *cli.Context) error {
 		}
 	}
 	if len(rows) == 0 {
-		p.Inform("job %s has no metrics yet because it has not completed an epoch", m.Job)
+		p.Inform(`job %s has not completed an epoch of a built-in model; "cohort job status" shows any test results`, m.Job)
 	}
 	return p.PrintTable("STAGE | EPOCH | LOSS | VALID LOSS | VALID AUC | ACCURACY | RATE | TOOK | BEST", rows)
 }
