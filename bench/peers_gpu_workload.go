@@ -3,10 +3,8 @@ package bench
 import (
 	"encoding/json"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"cohort/kernels"
 )
@@ -112,17 +110,6 @@ func (w GPUWorkload) tunedOrder() []kernels.Sequence {
 		return w.seqs
 	}
 	return batchByLength(w.seqs, w.batch())
-}
-
-// batchByLength returns the sequences in shuffled batches of similar length, for the fewest time steps and the least
-// padding. An incomplete batch has the shortest sequences and comes last, so cutting the result restores the batches.
-func batchByLength(seqs []kernels.Sequence, size int) []kernels.Sequence {
-	sorted := slices.Clone(seqs)
-	slices.SortStableFunc(sorted, func(a, b kernels.Sequence) int { return len(b.In) - len(a.In) })
-	batches := slices.Collect(slices.Chunk(sorted, size))
-	r := rand.New(rand.NewPCG(3, 7)) //nolint:gosec // benchmark data needs no secure randomness
-	r.Shuffle(len(seqs)/size, func(a, b int) { batches[a], batches[b] = batches[b], batches[a] })
-	return slices.Concat(batches...)
 }
 
 // gpuSettings is the content of a workload's meta.json.

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,7 +39,7 @@ func newRunner(r *Race) (*runner, error) {
 	for _, k := range set.Order(r.Epoch.Config.Seed, 0) {
 		o.train = append(o.train, set.Seqs[k])
 	}
-	o.sorted = byLength(o.train, r.Epoch.Config.Batch)
+	o.sorted = batchByLength(o.train, r.Epoch.Config.Batch)
 	return o, nil
 }
 
@@ -47,23 +48,15 @@ func (o *runner) close() {
 	_ = o.dense.engine.Close()
 }
 
-// byLength sorts the sequences by length and cuts them into batches. It orders the batches by the position of their
-// first sequence in the epoch.
-func byLength(seqs []kernels.Sequence, size int) []kernels.Sequence {
-	order := make([]int, len(seqs))
-	for k := range order {
-		order[k] = k
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return len(seqs[a].In) - len(seqs[b].In) })
-	batches := slices.Collect(slices.Chunk(order, size))
-	slices.SortFunc(batches, func(a, b []int) int { return a[0] - b[0] })
-	var out []kernels.Sequence
-	for _, b := range batches {
-		for _, k := range b {
-			out = append(out, seqs[k])
-		}
-	}
-	return out
+// batchByLength returns the sequences in shuffled batches of similar length, for the fewest time steps and the least
+// padding. An incomplete batch has the shortest sequences and comes last, so cutting the result restores the batches.
+func batchByLength(seqs []kernels.Sequence, size int) []kernels.Sequence {
+	sorted := slices.Clone(seqs)
+	slices.SortStableFunc(sorted, func(a, b kernels.Sequence) int { return len(b.In) - len(a.In) })
+	batches := slices.Collect(slices.Chunk(sorted, size))
+	r := rand.New(rand.NewPCG(3, 7)) //nolint:gosec // benchmark data needs no secure randomness
+	r.Shuffle(len(seqs)/size, func(a, b int) { batches[a], batches[b] = batches[b], batches[a] })
+	return slices.Concat(batches...)
 }
 
 func (o *runner) answers(event string) int {
