@@ -53,10 +53,13 @@ const typicalVariant = "typical"
 // typicalRounds limits the timed rounds of typical PyTorch, which would otherwise take most of a race's time.
 const typicalRounds = 2
 
-var (
-	dktModes  = []torchMode{{"fp32", ""}, {"tf32", ""}, {"fp16", ""}, {"bf16", ""}, {"fp16", "persistent"}, {"tf32", typicalVariant}}
-	rektModes = []torchMode{{"fp32", ""}, {"fp32", "streams"}, {"tf32", "streams"}}
-)
+func dktModes() []torchMode {
+	return []torchMode{{"fp32", ""}, {"tf32", ""}, {"fp16", ""}, {"bf16", ""}, {"fp16", "persistent"}, {"tf32", typicalVariant}}
+}
+
+func rektModes() []torchMode {
+	return []torchMode{{"fp32", ""}, {"fp32", "streams"}, {"tf32", "streams"}}
+}
 
 // String returns the mode as gpu.py reads it.
 func (m torchMode) String() string {

@@ -115,8 +115,8 @@ func TestGPURace_FailsIfNoModeAgrees(t *testing.T) {
 	if err == nil {
 		t.Error("got no error, want an error")
 	}
-	if len(failures) != len(dktModes) {
-		t.Errorf("got the failures %v, want %d", failures, len(dktModes))
+	if len(failures) != len(dktModes()) {
+		t.Errorf("got the failures %v, want %d", failures, len(dktModes()))
 	}
 }
 
@@ -199,7 +199,7 @@ func TestGPURace_PyTorchAgreesWithCohortOnTheCPU(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := 2*len(dktModes) + len(rektModes); len(all) != want {
+	if want := 2*len(dktModes()) + len(rektModes()); len(all) != want {
 		t.Errorf("got %d comparisons, want %d", len(all), want)
 	}
 	tolerances := map[string]float64{"fp32": 1e-5, "tf32": 1e-5, "fp16": 1e-4, "bf16": 1e-3} // the CPU computes tf32 in fp32

@@ -99,9 +99,9 @@ func (w GPUWorkload) answers() float64 {
 
 func (w GPUWorkload) modes() []torchMode {
 	if w.event == rektEvent {
-		return rektModes
+		return rektModes()
 	}
-	return dktModes
+	return dktModes()
 }
 
 // tunedOrder returns the training sequences in the order in which tuned PyTorch batches them for dkt.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -36,7 +37,7 @@ type command struct {
 // output runs a command and returns its standard output, even if it fails. When output returns, none of the command's
 // processes is left, because a process that hangs on the GPU would spoil all later timings.
 func (s shell) output(ctx context.Context, c command) ([]byte, error) {
-	_, _ = fmt.Fprintln(s.log, "+", strings.Join(append(c.env[:len(c.env):len(c.env)], c.args...), " ")) // the log is only an aid
+	_, _ = fmt.Fprintln(s.log, "+", strings.Join(slices.Concat(c.env, c.args), " ")) // the log is only an aid
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, c.args[0], c.args[1:]...)
 	cmd.Dir = s.dir
