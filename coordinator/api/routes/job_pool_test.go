@@ -115,3 +115,20 @@ func TestGetJob_IgnoresWorkersOfOtherPools(t *testing.T) {
 		t.Errorf("warning = %q, want none", view.Warning)
 	}
 }
+
+func TestGetSchedule_NamesEmptyPoolOfWaitingRun(t *testing.T) {
+	b := newBench(t)
+	b.addPoolWorker("w", "blue")
+	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: pooledSchedule}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.api.TriggerSchedule(t.Context(), "j"); err != nil {
+		t.Fatal(err)
+	}
+	var schedule wire.ScheduleView
+	b.get("/v1/schedules/j", &schedule)
+	const want = "stage s waits because no worker of pool red is ready"
+	if got := schedule.History[0].Problem; got != want {
+		t.Errorf("problem = %q, want %q", got, want)
+	}
+}

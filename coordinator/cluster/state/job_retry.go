@@ -49,6 +49,7 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 	t.setJob(*j, func(j *wire.Job) {
 		j.Status = wire.Pending
 		j.Reason = ""
+		t.addInactiveTime(j)
 		j.Ended = 0
 		j.Marks.Dismissed = false
 	})

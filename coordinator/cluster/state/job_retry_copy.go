@@ -36,6 +36,7 @@ func (t *tx) copyJob(j wire.Job, id string, rerun []*wire.Stage) *wire.Error {
 		j.Marks = wire.JobMarks{}
 		j.Warning = ""
 		j.Submitted = t.now
+		j.Inactive = 0
 		j.CreateIndex = t.index
 	})
 

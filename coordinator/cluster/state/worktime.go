@@ -46,8 +46,18 @@ func (t *tx) noteRunning(s *wire.Stage) {
 	s.Ran = append(s.Ran, [2]int64{t.now, 0})
 }
 
+// addInactiveTime adds the time since a job's end to Job.Inactive, when the job is retried.
+func (t *tx) addInactiveTime(j *wire.Job) {
+	if t.level() < featurelevel.InactiveTime {
+		return
+	}
+	since := max(j.Ended, j.Submitted) // a copy of a job was submitted after the original ended
+	j.Inactive += max(0, t.now-since)  // a new leader's clock may be behind
+}
+
 // TimeSpent splits a job's elapsed time, from submission to its end or to now, into working and waiting time in
-// milliseconds. A job is working while any stage runs. Otherwise it is waiting, for workers or for a retry.
+// milliseconds. A job is working while any stage runs. Otherwise it is waiting. The time between an end of the job and
+// its retry counts as neither.
 func (v *View) TimeSpent(j *wire.Job, now int64) (worked, waited int64) {
 	end := max(cmp.Or(j.Ended, now), j.Submitted)
 	countedUntil := j.Submitted // stages overlap, and their common time must be counted once
@@ -57,7 +67,7 @@ func (v *View) TimeSpent(j *wire.Job, now int64) (worked, waited int64) {
 		countedUntil = max(countedUntil, span[spanEnd])
 	}
 	elapsed := end - j.Submitted
-	return worked, elapsed - worked
+	return worked, max(0, elapsed-worked-j.Inactive)
 }
 
 // runningSpans returns the spans in which a job's stages ran, ordered by start. Spans that are open or that end after
