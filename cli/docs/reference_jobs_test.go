@@ -26,6 +26,7 @@ These defaults apply to both models. The sections [´model´](#model-architectur
 
 A dot in a key stands for nesting: ´model.kind´ is written as ´model: {kind: rekt}´. ´cohort job init´ prints a template, and
 ´cohort job validate FILE´ reports every error with its line number. The flag ´--set train.epochs=2´ overrides one key.
+´--set 'stages.fit.exec.env=[LR=0.1]'´ replaces that whole list in the stage ´fit´.
 The value ´null´ removes a key or section.
 ´--set deploy=null´ leaves ´register.promote´ on, so the version can still enter production.
 Every [duration](commands.md#durations) accepts days, such as ´7d´.

@@ -19,7 +19,7 @@ import (
 const JobFileHelp = `FILE is a job file, or "-" for standard input. "cohort job init" prints a template. Relative
 paths in the file are resolved against the file's directory first, and then against the working
 directory. Use --set to override a key, for example --set train.epochs=2. The value null
-removes a key.`
+removes a key. stages.NAME.KEY is a key of one stage, as in 'stages.fit.exec.env=[LR=0.1]'.`
 
 // SetFlag returns the flag --set, which overrides keys of a job file.
 func SetFlag() cli.Flag {

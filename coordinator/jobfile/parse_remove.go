@@ -9,11 +9,15 @@ import (
 )
 
 // CheckKeys returns a *SpecError unless each dotted path, such as "train.epochs", is a key of job files. It checks overrides that a
-// client has applied, because a removed key leaves no trace in the file.
-func CheckKeys(paths []string) error {
+// client has applied, because a removed key leaves no trace in the file. stages are the stages that the file lists.
+func CheckKeys(paths []string, stages []GraphNode) error {
+	names := make([]string, len(stages))
+	for k, stage := range stages {
+		names[k] = stage.Name
+	}
 	d := newDecoder("overrides", nil)
 	for _, path := range paths {
-		d.checkKey(path, 0)
+		d.checkKey(splitPath(path, names), 0)
 	}
 	if len(d.faults) > 0 {
 		return &SpecError{Faults: d.sortedErrors()}
@@ -21,16 +25,23 @@ func CheckKeys(paths []string) error {
 	return nil
 }
 
-// checkKey records an error unless a dotted path is a key of job files. It accepts any key of a section whose keys users choose.
-func (d *decoder) checkKey(path string, line int) {
+// checkKey records an error unless a split path is a key of job files. It accepts any key of a section whose keys users choose,
+// and any NAME in stages.NAME.KEY.
+func (d *decoder) checkKey(names []string, line int) {
 	t := reflect.TypeFor[Spec]()
-	names := strings.Split(path, ".")
 	for k, name := range names {
 		if t.Kind() == reflect.Pointer {
 			t = t.Elem()
 		}
 		if t.Kind() == reflect.Map || t.Kind() == reflect.Interface {
 			return
+		}
+		if t == reflect.TypeFor[[]GraphNode]() { // name is the name of a stage
+			if k == len(names)-1 {
+				d.addError(line, "stages.%s names no key of a stage: write stages.NAME.KEY, such as stages.fit.timeout", name)
+			}
+			t = t.Elem()
+			continue
 		}
 		section := strings.Join(names[:k], ".")
 		if t.Kind() != reflect.Struct {

@@ -43,9 +43,10 @@ func TestCheckKeys_AgreesWithNullOverrides(t *testing.T) {
 	const file = "name: n\nkind: import\ndata: {events: log.csv}\n"
 	for key, isKnown := range map[string]bool{
 		"deploy.replicas": true, "tune.space.train.lr.low": true, "deplyo": false, "tune.trails": false, "name.first": false,
+		"stages.fit.exec.env": true, "stages.fit.settings.any": true, "stages.fit.exec.evn": false,
 	} {
 		_, overrideErr := ParseSpec("job.yaml", []byte(file), key+"=null")
-		for _, err := range []error{overrideErr, CheckKeys([]string{key})} {
+		for _, err := range []error{overrideErr, CheckKeys([]string{key}, nil)} {
 			if got := err == nil || !strings.Contains(err.Error(), "unknown key"); got != isKnown {
 				t.Errorf("%s: error = %v, want the key to be known: %t", key, err, isKnown)
 			}

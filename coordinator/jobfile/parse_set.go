@@ -8,7 +8,7 @@ import (
 )
 
 // applyOverrides applies each "key=value" in d.set to the mapping root. A key is a dotted path, and a value is YAML.
-// The value null removes the key.
+// The value null removes the key. A path addresses an entry of stages by its name, as in stages.fit.timeout.
 func (d *decoder) applyOverrides(root *yaml.Node) {
 	for k, s := range d.set {
 		line := -k - 1
@@ -22,13 +22,16 @@ func (d *decoder) applyOverrides(root *yaml.Node) {
 			d.addError(line, "value is not YAML: %s", strings.ReplaceAll(err.Error(), "\n", " "))
 			continue
 		}
-		if leaf.Tag == "!!null" {
-			d.checkKey(path, line)
-			removeNode(root, "", strings.Split(path, "."))
-			continue
-		}
 		setLines(leaf, line, 0)
-		putNode(root, strings.Split(path, "."), leaf, line)
+		switch {
+		case strings.HasPrefix(path, "stages."):
+			d.overrideStage(root, path, leaf, line)
+		case leaf.Tag == "!!null":
+			d.checkKey(strings.Split(path, "."), line)
+			removeNode(root, "", strings.Split(path, "."))
+		default:
+			putNode(root, strings.Split(path, "."), leaf, line)
+		}
 	}
 }
 

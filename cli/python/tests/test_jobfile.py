@@ -27,6 +27,21 @@ class JobFileTest(unittest.TestCase):
         got = yaml.safe_load(resolve_files(job, settings, self.upload).text)
         self.assertEqual(got, {"name": "n", "train": {"seed": 1}, "schedule": "@daily"})
 
+    def test_settings_change_only_the_named_stage(self) -> None:
+        job = self.folder / "job.yaml"
+        job.write_text("stages:\n- {name: a, timeout: 1h, exec: &e {command: [x], env: [A=1]}}\n- {name: b, exec: *e}")
+        settings = {"stages": {"a": {"timeout": None, "exec": {"env": ["LR=0.1"]}}}}
+        got = yaml.safe_load(resolve_files(job, settings, self.upload).text)["stages"]
+        self.assertEqual(got[0], {"name": "a", "exec": {"command": ["x"], "env": ["LR=0.1"]}})
+        self.assertEqual(got[1], {"name": "b", "exec": {"command": ["x"], "env": ["A=1"]}})
+
+    def test_settings_must_name_a_listed_stage_and_a_key(self) -> None:
+        job = {"stages": [{"name": "fit"}]}
+        with self.assertRaisesRegex(ValueError, "unknown stage 'fti'.*fit"):
+            resolve_files(job, {"stages": {"fti": {"timeout": "1h"}}}, self.upload)
+        with self.assertRaisesRegex(ValueError, "stages.fit names no key"):
+            resolve_files(job, {"stages": {"fit": None}}, self.upload)
+
     def test_files_are_uploaded_and_all_else_stays_as_it_is_written(self) -> None:
         (self.folder / "log.csv").write_text("a,b\n")
         (self.folder / "items.csv").write_text("c\n")
