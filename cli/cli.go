@@ -74,6 +74,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	}
 	call, err := parseArguments(p.commands(), args[min(1, len(args)):])
 	if err == nil {
+		p.ReportError = func(failure error) { p.report(failure, call) }
 		err = errors.Join(p.run(ctx, call), p.Out.Failure())
 	}
 	if err != nil && ctx.Err() != nil && errors.Is(err, context.Canceled) {

@@ -28,6 +28,9 @@ type Session struct {
 	Lines  *slog.Logger // receives all stderr messages if the process logs JSON; nil for plain text
 	Disk   durable.Disk // stores the saved logins
 
+	// ReportError prints an error as Main prints the error of a command, for a command that continues after it.
+	ReportError func(error)
+
 	Version         string   // the version that "cohort version" prints
 	OverriddenFlags []string // names of the flags that had several values, of which only the last is used
 

@@ -49,18 +49,27 @@ var scheduledRunID = regexp.MustCompile(`^(.+)-t?\d{8}T\d+Z$`)
 
 // AwaitQueuedRun waits until a run has left its schedule's queue. It returns immediately for any other ID.
 func AwaitQueuedRun(ctx context.Context, p *session.Session, api *client.Client, id string) error {
+	schedule, err := FindQueuingSchedule(ctx, api, id)
+	if err != nil || schedule == "" {
+		return err
+	}
+	return AwaitRun(ctx, p, api, schedule, id)
+}
+
+// FindQueuingSchedule returns the name of the schedule whose queue holds the run with the given job ID, or "" if there is none.
+func FindQueuingSchedule(ctx context.Context, api *client.Client, id string) (string, error) {
 	match := scheduledRunID.FindStringSubmatch(id)
 	if match == nil {
-		return nil
+		return "", nil
 	}
 	s, err := api.Schedule(ctx, match[1])
 	if session.IsNotFound(err) { // a job outlives its schedule
-		return nil
+		return "", nil
 	}
 	if err != nil || !isQueued(&s.Schedule, id) {
-		return err
+		return "", err
 	}
-	return AwaitRun(ctx, p, api, s.Name, id)
+	return s.Name, nil
 }
 
 // isQueued reports whether the run with the given job ID is in a schedule's queue.

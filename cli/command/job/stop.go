@@ -5,6 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/exitcode"
 	"cohort/cli/session"
 	"cohort/coordinator/wire"
 )
@@ -14,13 +15,26 @@ func (p *program) jobStopCommand() *cli.Command {
 		&cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason"},
 		&cli.UintFlag{Name: "check-index", Usage: "fail unless the job's modify_index is still `N`"},
 	)
-	command := p.Command("stop", "JOB", "stop a job", flags, func(c *cli.Context) error {
-		api, err := p.Client(c)
-		if err != nil {
-			return err
-		}
-		id := c.Args().First()
-		r, err := api.Stop(c.Context, id, wire.StopRequest{Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index"))})
+	command := p.Command("stop", "JOB...", "stop jobs", flags, p.jobStop)
+	command.Description = `A name selects the newest active job with that name. If the job has begun a rollout and no
+traffic has moved, the rollout is cancelled, unless a user or another job has also asked for it.
+
+With several jobs, the command continues after an error, and exits with the code of the first
+error. JSON output has one line per stopped job.`
+	return command
+}
+
+func (p *program) jobStop(c *cli.Context) error {
+	q := wire.StopRequest{Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index"))}
+	if q.CheckIndex != 0 && c.NArg() > 1 {
+		return exitcode.Usagef("--check-index applies to a single job: stop each job with its own command")
+	}
+	api, err := p.Client(c)
+	if err != nil {
+		return err
+	}
+	return p.forEachJob(c.Context, c.Args().Slice(), func(id string) error {
+		r, err := api.Stop(c.Context, id, q)
 		if err != nil {
 			return err
 		}
@@ -35,7 +49,4 @@ func (p *program) jobStopCommand() *cli.Command {
 		}
 		return nil
 	})
-	command.Description = `A name selects the newest active job with that name. If the job has begun a rollout and no
-traffic has moved, the rollout is cancelled, unless a user or another job has also asked for it.`
-	return command
 }

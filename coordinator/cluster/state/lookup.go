@@ -120,6 +120,7 @@ func findPrefix[T any](v *View, table, index, prefix string, idOf func(*T) strin
 // JobFilter selects jobs. An empty field matches any job.
 type JobFilter struct {
 	Name    string // exact job name
+	Owner   string // exact owner
 	Search  string // case-insensitive substring of the ID, note or chosen nickname, or a whole default nickname
 	Status  wire.Status
 	Since   int64  // earliest submission time, in Unix milliseconds
@@ -136,6 +137,8 @@ func (f JobFilter) matches(j *wire.Job) bool {
 	case j.Submitted < f.Since:
 		return false
 	case f.Status != "" && j.Status != f.Status:
+		return false
+	case f.Owner != "" && j.Owner != f.Owner:
 		return false
 	case f.Before > 0 && j.CreateIndex >= f.Before:
 		return false
