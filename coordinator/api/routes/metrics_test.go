@@ -22,7 +22,7 @@ func (b *bench) trainedJob(id, name, train string, epochs int) {
 		rows[k] = wire.EpochMetrics{Epoch: k + 1, Loss: 0.61234567, ValidLoss: 0.58, ValidAUC: 0.7 + float64(k%9)/100, ValidAccuracy: 0.69, Rate: 0.003, Seconds: 1.9}
 	}
 	b.must(wire.CmdSubmitJob, wire.SubmitJob{
-		Job: wire.Job{ID: id, Name: name, Spec: "name: " + name + "\nkind: train\ndata: {events: \"sha256:" + strings.Repeat("0", 64) + "\"}\ntrain: {" + train + "}\n"},
+		Job: wire.Job{ID: id, Name: name, Spec: "name: " + name + "\nkind: train\ndata: {events: \"sha256:" + strings.Repeat("1", 64) + "\"}\ntrain: {" + train + "}\n"},
 		Stages: []wire.Stage{
 			{Name: "train", Kind: stagekind.Train, Run: jobfile.Batch, Tasks: 1, Settings: json.RawMessage(`{"train":{"epochs":100}}`)},
 			{Name: "test", Kind: stagekind.Test, Run: jobfile.Batch, Tasks: 1, After: []string{"train"}},
@@ -147,5 +147,20 @@ func TestCompare_OmitsMissingJobsOnRequest(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"gone"}, c.Missing); diff != "" {
 		t.Errorf("missing jobs (-want +got):\n%s", diff)
+	}
+}
+
+func TestCompare_AveragesRunsThatDifferInTheirSeeds(t *testing.T) {
+	b := newTrainingBench(t)
+	b.trainedJob("first-a1", "first", "lr: 0.01, seed: 1", 2)
+	b.trainedJob("second-a2", "second", "lr: 0.01, seed: 2", 2)
+	b.trainedJob("other-a3", "other", "lr: 0.02, seed: 3", 2)
+	c, err := b.api.Compare(t.Context(), []string{"first", "second", "other"}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []wire.MeanAUC{{Jobs: []string{"first-a1", "second-a2"}, Keys: []string{"train.lr"}, Mean: 0.79}}
+	if diff := cmp.Diff(want, c.Means); diff != "" {
+		t.Errorf("means (-want +got):\n%s", diff)
 	}
 }

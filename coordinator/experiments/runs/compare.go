@@ -9,7 +9,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Compare returns the metrics of jobs, the settings in which they differ, and the best run if they can be ranked.
+// Compare returns the metrics of jobs, the settings in which they differ, the best run if they can be ranked, and the means
+// over folds and seeds.
 func Compare(v *state.View, on *state.Watch, jobs []*wire.Job) wire.Comparison {
 	c := wire.Comparison{Runs: make([]wire.ComparedRun, len(jobs))}
 	settings := make([]Settings, len(jobs))
@@ -33,6 +34,7 @@ func Compare(v *state.View, on *state.Watch, jobs []*wire.Job) wire.Comparison {
 	markIncidental(c.Effective, settings)
 	markSkippedDifferences(c, effective)
 	chooseBest(&c, samples)
+	c.Means = meanTestAUCs(&c, effective, samples)
 	return c
 }
 

@@ -8,6 +8,7 @@ import {
   pointsOf,
   quote,
   settingLabel,
+  sharedSettingsOf,
   textOf,
   withEffectiveSettings,
   withoutSkippedRuns,
@@ -126,4 +127,15 @@ test('skipped runs leave a comparison, with their values of the settings', () =>
   const trained = withoutSkippedRuns({ runs, settings })
   expect(trained.runs.map((r) => r.id)).toEqual(['a', 'b'])
   expect(trained.settings).toEqual([{ key: 'train.lr', values: [1, 3] }])
+})
+
+test('a mean is labelled with the settings that its runs share', () => {
+  const settings = [
+    { key: 'model.kind', values: ['dkt', 'rekt', 'rekt'] },
+    { key: 'train.seed', values: [1, 1, 2] },
+  ]
+  const c = { runs: [run('a'), run('b'), run('c')], settings }
+  const mean = { jobs: ['b', 'c'], mean: 0.7, standard_deviation: 0.01 }
+  expect(sharedSettingsOf(c, { ...mean, keys: ['model.kind'] })).toBe('model.kind=rekt')
+  expect(sharedSettingsOf(c, mean)).toBe('')
 })

@@ -58,6 +58,7 @@ export type EvaluationReport = Filled<Schemas['EvaluationReport'], 'evaluation'>
 }
 export type JobMetrics = Omit<Schemas['JobMetrics'], 'stages'> & { stages: StageMetrics[] }
 export type WhoAmI = Schemas['WhoAmI'] & { role: Role }
+export type MeanAUC = Schemas['MeanAUC'] & { jobs: string[] }
 export type EpochMeasure = Exclude<keyof Epoch, 'rejected'>
 export type Marked = Pick<Job, 'id' | 'nickname' | 'marks'>
 export type LiveMeasures = Pick<LiveReport, 'answers' | 'right' | 'auc' | 'calibration_error'>
@@ -72,4 +73,5 @@ export type Comparison = Pick<Schemas['Comparison'], 'best_run' | 'no_best_reaso
   runs: ComparedRun[]
   settings: ComparedSetting[]
   effective_settings?: ComparedSetting[]
+  means?: MeanAUC[]
 }

@@ -25,6 +25,7 @@ import { Curve, lineColor, lineColors } from '../ui/curve'
 import { Copy, Hint, Loaded } from '../ui/hint'
 import { Best, NoBest } from './compare-best'
 import { LoggedComparison } from './compare-logged'
+import { Means } from './compare-means'
 import { SkippedRuns } from './compare-skipped'
 import { type Row, RunTable } from './compare-table'
 import { useExperiments } from './runs'
@@ -201,6 +202,7 @@ function Side({ of: all, query }: { of: Comparison; query: URLSearchParams }) {
           training seeds.
         </p>
       </section>
+      <Means of={c} />
     </>
   )
 }

@@ -1,0 +1,28 @@
+import { sharedSettingsOf } from '../lib/compare'
+import { decimal } from '../lib/format'
+import type { Comparison, MeanAUC } from '../lib/types'
+import { Clamp } from '../ui/clamp'
+import { Scroll } from '../ui/scroll'
+import { type Column, Table } from '../ui/table'
+
+const title = 'Test AUC over folds and seeds'
+
+// Means shows the mean test AUC of each set of runs that differ only in their folds and seeds.
+export function Means({ of: c }: { of: Comparison }) {
+  if (!c.means?.length) return null
+  const columns: Column<MeanAUC>[] = [
+    { head: 'Settings', main: true, cell: (m) => <Clamp>{sharedSettingsOf(c, m) || 'Same settings'}</Clamp> },
+    { head: 'Runs', num: true, cell: (m) => m.jobs.length },
+    { head: 'Mean', num: true, cell: (m) => decimal(m.mean), sort: (m) => m.mean },
+    { head: 'Standard deviation', num: true, cell: (m) => decimal(m.standard_deviation) },
+    { head: 'Jobs', cell: (m) => <Clamp>{m.jobs.join(', ')}</Clamp> },
+  ]
+  return (
+    <section>
+      <h2>{title}</h2>
+      <Scroll label={title}>
+        <Table caption={title} id={(m) => m.jobs.join()} rows={c.means} columns={columns} />
+      </Scroll>
+    </section>
+  )
+}

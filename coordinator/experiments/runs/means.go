@@ -1,0 +1,105 @@
+package runs
+
+import (
+	"math"
+	"reflect"
+	"slices"
+
+	"cohort/coordinator/wire"
+)
+
+// splitSeedKey is the seed of a random split. It has no effect on a split by a fold file.
+const splitSeedKey = "split.seed"
+
+// isFoldOrSeed reports whether a setting only selects the folds or a random seed.
+func isFoldOrSeed(key string) bool {
+	return slices.Contains([]string{"split.test", "split.valid", splitSeedKey, "train.seed"}, key)
+}
+
+// repetition is a tested run of an experiment that may be repeated with other folds and seeds.
+type repetition struct {
+	run        *wire.ComparedRun
+	sample     sample
+	keys       []string       // the keys of experiment, sorted
+	experiment map[string]any // the shown settings that apply to the run, except for its folds and seeds
+	draw       map[string]any // the shown folds and seeds
+}
+
+// repetitionOf returns run k of a comparison as a repetition.
+func repetitionOf(c *wire.Comparison, k int, s sample) repetition {
+	r := repetition{run: &c.Runs[k], sample: s, experiment: map[string]any{}, draw: map[string]any{}}
+	for _, setting := range c.Effective {
+		value := setting.Values[k]
+		isUnusedSeed := setting.Key == splitSeedKey && s.students.Folds != ""
+		switch {
+		case setting.Incidental, value == nil, isUnusedSeed:
+		case isFoldOrSeed(setting.Key):
+			r.draw[setting.Key] = value
+		default:
+			r.keys = append(r.keys, setting.Key)
+			r.experiment[setting.Key] = value
+		}
+	}
+	return r
+}
+
+// repeats reports whether two runs have the same data, and differ at most in their folds and seeds.
+func (r repetition) repeats(other repetition) bool {
+	return reflect.DeepEqual(r.experiment, other.experiment) && r.sample.hasSameData(other.sample)
+}
+
+// meanTestAUCs summarises each set of two or more tested runs that differ only in their folds and seeds. effective and
+// samples have one element for each run. A run whose effective settings are unknown belongs to no set.
+func meanTestAUCs(c *wire.Comparison, effective []map[string]any, samples []sample) []wire.MeanAUC {
+	var sets [][]repetition
+	for k, run := range c.Runs {
+		if run.Test == nil || effective[k] == nil {
+			continue
+		}
+		r := repetitionOf(c, k, samples[k])
+		at := slices.IndexFunc(sets, func(set []repetition) bool { return set[0].repeats(r) })
+		if at < 0 {
+			at = len(sets)
+			sets = append(sets, nil)
+		}
+		sets[at] = addRepetition(sets[at], r)
+	}
+	var means []wire.MeanAUC
+	for _, set := range sets {
+		if len(set) > 1 {
+			means = append(means, meanOf(set))
+		}
+	}
+	return means
+}
+
+// addRepetition adds a run to a set. Of the runs with the same folds and seeds, the set keeps only the newest, because a rerun
+// is not an independent measurement and would shrink the standard deviation.
+func addRepetition(set []repetition, r repetition) []repetition {
+	at := slices.IndexFunc(set, func(other repetition) bool { return reflect.DeepEqual(other.draw, r.draw) })
+	if at < 0 {
+		return append(set, r)
+	}
+	if r.run.Submitted > set[at].run.Submitted {
+		set[at] = r
+	}
+	return set
+}
+
+// meanOf returns the mean and the sample standard deviation of the test AUCs of two or more runs.
+func meanOf(set []repetition) wire.MeanAUC {
+	m := wire.MeanAUC{Keys: set[0].keys}
+	n := float64(len(set))
+	for _, r := range set {
+		m.Jobs = append(m.Jobs, r.run.ID)
+		m.Mean += r.run.Test.AUC
+	}
+	m.Mean /= n
+	squares := 0.0
+	for _, r := range set {
+		deviation := r.run.Test.AUC - m.Mean
+		squares += deviation * deviation
+	}
+	m.StandardDeviation = math.Sqrt(squares / (n - 1))
+	return m
+}
