@@ -13,7 +13,7 @@ export function Means({ of: c }: { of: Comparison }) {
   const columns: Column<MeanAUC>[] = [
     { head: 'Settings', main: true, cell: (m) => <Clamp>{sharedSettingsOf(c, m) || 'Same settings'}</Clamp> },
     { head: 'Runs', num: true, cell: (m) => m.jobs.length },
-    { head: 'Mean', num: true, cell: (m) => decimal(m.mean), sort: (m) => m.mean },
+    { head: 'Mean', num: true, cell: (m) => decimal(m.mean) },
     { head: 'Standard deviation', num: true, cell: (m) => decimal(m.standard_deviation) },
     { head: 'Jobs', cell: (m) => <Clamp>{m.jobs.join(', ')}</Clamp> },
   ]
