@@ -3,7 +3,6 @@ package routes_test
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -21,8 +20,9 @@ func (b *bench) trainedJob(id, name, train string, epochs int) {
 	for k := range rows {
 		rows[k] = wire.EpochMetrics{Epoch: k + 1, Loss: 0.61234567, ValidLoss: 0.58, ValidAUC: 0.7 + float64(k%9)/100, ValidAccuracy: 0.69, Rate: 0.003, Seconds: 1.9}
 	}
+	spec := fmt.Sprintf("name: %s\nkind: train\ndata: {events: \"sha256:%064d\"}\ntrain: {%s}\n", name, 1, train)
 	b.must(wire.CmdSubmitJob, wire.SubmitJob{
-		Job: wire.Job{ID: id, Name: name, Spec: "name: " + name + "\nkind: train\ndata: {events: \"sha256:" + strings.Repeat("1", 64) + "\"}\ntrain: {" + train + "}\n"},
+		Job: wire.Job{ID: id, Name: name, Spec: spec},
 		Stages: []wire.Stage{
 			{Name: "train", Kind: stagekind.Train, Run: jobfile.Batch, Tasks: 1, Settings: json.RawMessage(`{"train":{"epochs":100}}`)},
 			{Name: "test", Kind: stagekind.Test, Run: jobfile.Batch, Tasks: 1, After: []string{"train"}},
