@@ -34,7 +34,7 @@ func Compare(v *state.View, on *state.Watch, jobs []*wire.Job) wire.Comparison {
 	markIncidental(c.Effective, settings)
 	markSkippedDifferences(c, effective)
 	chooseBest(&c, samples)
-	c.Means = meanTestAUCs(&c, effective, samples)
+	c.Means = meanTestAUCs(&c, settings, samples)
 	return c
 }
 

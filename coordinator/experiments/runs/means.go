@@ -8,33 +8,32 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// splitSeedKey is the seed of a random split. It has no effect on a split by a fold file.
-const splitSeedKey = "split.seed"
-
-// isFoldOrSeed reports whether a setting only selects the folds or a random seed.
-func isFoldOrSeed(key string) bool {
-	return slices.Contains([]string{"split.test", "split.valid", splitSeedKey, "train.seed"}, key)
-}
-
 // repetition is a tested run of an experiment that may be repeated with other folds and seeds.
 type repetition struct {
 	run        *wire.ComparedRun
 	sample     sample
-	keys       []string       // the keys of experiment, sorted
+	keys       []string       // the keys of experiment that training has not chosen, sorted
 	experiment map[string]any // the shown settings that apply to the run, except for its folds and seeds
 	draw       map[string]any // the shown folds and seeds
 }
 
-// repetitionOf returns run k of a comparison as a repetition.
-func repetitionOf(c *wire.Comparison, k int, s sample) repetition {
+// repetitionOf returns run k of a comparison as a repetition. planned has the run's effective settings before its training.
+func repetitionOf(c *wire.Comparison, k int, planned map[string]any, s sample) repetition {
+	// Without a fold file, split.test and split.valid are sizes. With one, split.seed has no effect.
+	drawKeys := []string{"train.seed", "split.seed"}
+	hasFolds := s.students.Folds != ""
+	if hasFolds {
+		drawKeys = []string{"train.seed", "split.test", "split.valid"}
+	}
 	r := repetition{run: &c.Runs[k], sample: s, experiment: map[string]any{}, draw: map[string]any{}}
 	for _, setting := range c.Effective {
 		value := setting.Values[k]
-		isUnusedSeed := setting.Key == splitSeedKey && s.students.Folds != ""
 		switch {
-		case setting.Incidental, value == nil, isUnusedSeed:
-		case isFoldOrSeed(setting.Key):
+		case setting.Incidental, value == nil, hasFolds && setting.Key == "split.seed":
+		case slices.Contains(drawKeys, setting.Key):
 			r.draw[setting.Key] = value
+		case planned[setting.Key] == Auto: // each fold may choose another value
+			r.experiment[setting.Key] = Auto
 		default:
 			r.keys = append(r.keys, setting.Key)
 			r.experiment[setting.Key] = value
@@ -48,15 +47,15 @@ func (r repetition) repeats(other repetition) bool {
 	return reflect.DeepEqual(r.experiment, other.experiment) && r.sample.hasSameData(other.sample)
 }
 
-// meanTestAUCs summarises each set of two or more tested runs that differ only in their folds and seeds. effective and
-// samples have one element for each run. A run whose effective settings are unknown belongs to no set.
-func meanTestAUCs(c *wire.Comparison, effective []map[string]any, samples []sample) []wire.MeanAUC {
+// meanTestAUCs summarises each set of two or more tested runs that differ only in their folds and seeds. settings and
+// samples have one element for each run. A run whose settings are unknown belongs to no set.
+func meanTestAUCs(c *wire.Comparison, settings []Settings, samples []sample) []wire.MeanAUC {
 	var sets [][]repetition
 	for k, run := range c.Runs {
-		if run.Test == nil || effective[k] == nil {
+		if run.Test == nil || settings[k].Stored == nil {
 			continue
 		}
-		r := repetitionOf(c, k, samples[k])
+		r := repetitionOf(c, k, effectiveSettings(settings[k].used, wire.JobResult{}), samples[k])
 		at := slices.IndexFunc(sets, func(set []repetition) bool { return set[0].repeats(r) })
 		if at < 0 {
 			at = len(sets)

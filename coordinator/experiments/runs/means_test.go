@@ -44,7 +44,7 @@ func meansOfJobs(t *testing.T, jobs []repeatedJob) []wire.MeanAUC {
 	}
 	c.Effective = differentSettings(effective)
 	markIncidental(c.Effective, settings)
-	return meanTestAUCs(&c, effective, samples)
+	return meanTestAUCs(&c, settings, samples)
 }
 
 func foldLine(test, valid, seed int) string {
@@ -75,6 +75,9 @@ func TestMeanTestAUCs_AveragesOnlyOverFoldsAndSeeds(t *testing.T) {
 	tested := func(file string) repeatedJob { return repeatedJob{file: file, auc: 0.7} }
 	plain := tested("")
 	otherScript := strings.Replace(scriptFile, "--lr=1", "--lr=2", 1)
+	uploaded := func(version int) string {
+		return strings.Replace(scriptFile, "outputs:", fmt.Sprintf("inputs: [{name: m.py, from: 'sha256:%064d'}], outputs:", version), 1)
+	}
 	for _, c := range []struct {
 		name string
 		jobs []repeatedJob
@@ -94,6 +97,14 @@ func TestMeanTestAUCs_AveragesOnlyOverFoldsAndSeeds(t *testing.T) {
 		{"another setting", []repeatedJob{plain, tested("train: {seed: 7, lr: 0.002}")}, ""},
 		{"another dataset", []repeatedJob{plain, {file: seeded, auc: 0.7, dataset: 1}}, ""},
 		{"a setting that is not shown", []repeatedJob{{file: rekt, auc: 0.7, epochs: 6}, {file: rekt + seeded, auc: 0.7, epochs: 9}}, "ab"},
+		{"chosen epochs beside fixed ones", []repeatedJob{
+			{file: rekt, auc: 0.7, epochs: 6}, {file: rekt + seeded, auc: 0.7, epochs: 9}, tested(rekt + "train: {epochs: 6, seed: 3}"),
+		}, "ab"},
+		{"other sizes of the test set", []repeatedJob{tested("split: {test: 0.1}"), tested("split: {test: 0.4}")}, ""},
+		{"an edited script", []repeatedJob{
+			tested(uploaded(1) + foldLine(1, 2, 1)), tested(uploaded(1) + foldLine(2, 1, 1)),
+			tested(uploaded(2) + foldLine(1, 2, 1)), tested(uploaded(2) + foldLine(2, 1, 1)),
+		}, "ab cd"},
 		{"identical settings", []repeatedJob{plain, {auc: 0.8}}, ""},
 		{"a newer rerun", []repeatedJob{plain, tested(seeded), {auc: 0.7, submitted: 1}}, "cb"},
 		{"an older rerun", []repeatedJob{{auc: 0.7, submitted: 1}, tested(seeded), plain}, "ab"},

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 )
@@ -12,8 +13,8 @@ const stagesKey = "stages"
 // isScript reports whether effective settings belong to a job whose model is a script.
 func isScript(settings map[string]any) bool { return settings["model.kind"] == jobfile.Script }
 
-// commandSettings returns the arguments and the environment of each command, which are the settings of a script's model. It
-// returns nothing for a built-in model.
+// commandSettings returns the arguments, the environment and the uploaded inputs of each command, which are the settings of a
+// script's model. It returns nothing for a built-in model.
 func commandSettings(spec jobfile.Spec) map[string]any {
 	settings := map[string]any{}
 	if !spec.HasScriptModel() {
@@ -23,6 +24,11 @@ func commandSettings(spec jobfile.Spec) map[string]any {
 		for key, list := range map[string][]string{"command": s.Exec.Command, "env": s.Exec.Env} {
 			if len(list) > 0 {
 				settings[stagesKey+"."+s.Name+".exec."+key] = list
+			}
+		}
+		for _, input := range s.Exec.Inputs {
+			if strings.HasPrefix(input.From, "sha256:") {
+				settings[stagesKey+"."+s.Name+".exec.inputs."+input.Name] = input.From
 			}
 		}
 	}
