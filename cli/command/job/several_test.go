@@ -25,6 +25,8 @@ func serveJobs(w http.ResponseWriter, r *http.Request) {
 	switch id {
 	case "/v1/jobs":
 		body = []wire.JobView{{Job: wire.Job{ID: "done", Owner: "ann"}}}
+	case "run":
+		body = wire.JobView{Job: wire.Job{ID: "running"}}
 	case "missing":
 		w.WriteHeader(http.StatusNotFound)
 		body = wire.Error{Code: wire.CodeNotFound, Message: "no such job"}
@@ -82,6 +84,8 @@ func TestJobCommands_ActOnEachJob(t *testing.T) {
 		},
 		"stop missing":                         {Code: missing},
 		"stop running missing pending":         {Printed: []string{"running", "pending"}, Reported: []int{missing}, Code: missing},
+		"stop --reason wrong run pending":      {Printed: []string{"pending"}, Reported: []int{exitcode.Usage}, Code: exitcode.Usage},
+		"stop --reason wrong run":              {Printed: []string{"running"}},
 		"stop --check-index 7 running":         {Printed: []string{"running"}},
 		"stop --check-index 7 running pending": {Code: exitcode.Usage},
 	} {

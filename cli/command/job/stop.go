@@ -2,11 +2,14 @@ package job
 
 import (
 	"cmp"
+	"context"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"cohort/cli/exitcode"
 	"cohort/cli/session"
+	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
 
@@ -34,6 +37,11 @@ func (p *program) jobStop(c *cli.Context) error {
 		return err
 	}
 	return p.forEachJob(c.Context, c.Args().Slice(), func(id string) error {
+		if c.NArg() > 1 && q.Reason != "" {
+			if err := refusePrefix(c.Context, api, id); err != nil {
+				return err
+			}
+		}
 		r, err := api.Stop(c.Context, id, q)
 		if err != nil {
 			return err
@@ -49,4 +57,13 @@ func (p *program) jobStop(c *cli.Context) error {
 		}
 		return nil
 	})
+}
+
+// refusePrefix returns an error if a word is only the start of a job's ID, because it may belong to a reason without quotes.
+func refusePrefix(ctx context.Context, api *client.Client, word string) error {
+	j, _, err := api.Job(ctx, word, 0, 0)
+	if err == nil && word != j.ID && word != j.Name && strings.HasPrefix(j.ID, word) {
+		return exitcode.Usagef("%q only begins the ID %s: give the whole ID, or quote a --reason of several words", word, j.ID)
+	}
+	return nil // stopping the job reports any other error
 }
