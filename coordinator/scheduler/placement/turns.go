@@ -68,6 +68,14 @@ type turns struct {
 
 func newTurns() turns { return turns{lines: map[lineID]share{}, jobs: map[string]share{}} }
 
+// weigh returns as how many tasks a running task counts. A command on the CPU counts with all the cores that it has reserved.
+func weigh(k *wire.Task, s *wire.Stage) int {
+	if s.Kind == stagekind.Exec && !needsGPU(s) {
+		return max(k.Granted.Cores, 1)
+	}
+	return 1
+}
+
 // add records that tasks of a job's stage have started at a Raft index, and still run.
 func (t turns) add(j *wire.Job, s *wire.Stage, tasks int, index uint64) {
 	size := wholeGPU * s.Resources.Cores

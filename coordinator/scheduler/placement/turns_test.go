@@ -194,6 +194,16 @@ func TestDecide_LearnsTurnsFromRunningTasksAfterFailover(t *testing.T) {
 	c.Expect("later rounds", "b a a", c.play())
 }
 
+func TestDecide_CountsAllCoresOfCommandInTurns(t *testing.T) {
+	wide := scripts(2, 0)
+	wide[0].Settings = []byte(`{"command":["sh"],"cores":4}`)
+	c := newSharedWorker(t, 7, 0, submission{"a", "x", wide[:1]})
+	c.Decide()
+	c.submitAs(submission{"b", "x", wide[1:]})
+	c.submitAs(submission{"c", "y", scripts(3, 0)})
+	c.Expect("rounds", "accc b", c.play())
+}
+
 func TestDecide_ReachesStageBehindHundredsThatDoNotFit(t *testing.T) {
 	c := newSharedWorker(t, 1, 0, submission{"a", "x", append(scripts(600, 100), scripts(1, 0)...)})
 	c.Expect("rounds", "a", c.play())
