@@ -76,7 +76,8 @@ func TestMeanTestAUCs_AveragesOnlyOverFoldsAndSeeds(t *testing.T) {
 	plain := tested("")
 	otherScript := strings.Replace(scriptFile, "--lr=1", "--lr=2", 1)
 	uploaded := func(version int) string {
-		return strings.Replace(scriptFile, "outputs:", fmt.Sprintf("inputs: [{name: m.py, from: 'sha256:%064d'}], outputs:", version), 1)
+		inputs := fmt.Sprintf("inputs: [{name: m.py, from: 'sha256:%d%063d'}], ", version, 0)
+		return strings.Replace(scriptFile, "outputs:", inputs+"outputs:", 1)
 	}
 	for _, c := range []struct {
 		name string

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ func commandSettings(spec jobfile.Spec) map[string]any {
 		}
 		for _, input := range s.Exec.Inputs {
 			if strings.HasPrefix(input.From, "sha256:") {
-				settings[stagesKey+"."+s.Name+".exec.inputs."+input.Name] = input.From
+				settings[stagesKey+"."+s.Name+".exec.inputs."+input.Name] = fmt.Sprintf("%.19s", input.From) // 12 digits fit a table
 			}
 		}
 	}
