@@ -220,7 +220,10 @@ func (t turns) serveLines(b backlog, lines []*line) {
 			first := l.stages[0]
 			if first.job == skipped || b.isFutile(first.stage) {
 				skipped = first.job
-			} else if tasks = b.place(first.stage); tasks > 0 {
+				continue
+			}
+			tasks = b.place(first.stage)
+			if tasks > 0 {
 				t.add(first.job, first.stage, tasks, b.next)
 				l.standing = t.lines[l.id].standingSince(first.job.CreateIndex)
 			}
