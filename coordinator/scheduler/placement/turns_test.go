@@ -181,7 +181,8 @@ func TestDecide_RemembersTurnOfLineWithoutReadyStages(t *testing.T) {
 		onGPU, onCPU := scripts(2, 100), scripts(1, 0)
 		return chain(onGPU[0], onCPU[0], onGPU[1])
 	}
-	c := newSharedWorker(t, 4, 1, submission{"a", "x", alternating()}, submission{"b", "y", alternating()}, submission{"c", "z", scripts(1, 100)})
+	jobs := []submission{{"a", "x", alternating()}, {"b", "y", alternating()}, {"c", "z", scripts(1, 100)}}
+	c := newSharedWorker(t, 4, 1, jobs...)
 	c.Expect("rounds", "a ab bc a b", c.play())
 }
 
