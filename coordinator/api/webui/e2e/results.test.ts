@@ -84,7 +84,8 @@ async function show(hash: string): Promise<void> {
 // readRow returns the text of a job's row or list item on a screen, even if it is collapsed.
 async function readRow(hash: string, id: string): Promise<string> {
   await show(hash)
-  return (await page.locator('tbody tr, li', { hasText: id }).last().textContent()) ?? ''
+  const rows = page.locator('tbody tr, li', { hasText: id, hasNotText: 'Same settings' }) // a mean lists its jobs too
+  return (await rows.last().textContent()) ?? ''
 }
 
 function readLine(id: string, ...command: string[]): string {
@@ -199,4 +200,12 @@ test('AUC by skill has no column for the per-skill mean', async () => {
   await expect.poll(heads).toEqual(['Skill', 'Predicted answers', 'Correct', 'Version 1'])
   await show(`models/${model}/2`)
   await expect.poll(heads).toContain('Difference')
+})
+
+test('the Compare screen and the CLI give the same mean over seeds', async () => {
+  const [mean] = readJSON('job', 'compare', ids.search, ids.postponed).means
+  await show('compare?name=nightly')
+  const row = await page.locator('tbody tr', { hasText: 'Same settings' }).textContent()
+  expect(row).toContain(mean.mean.toFixed(4))
+  expect(row).toContain(mean.standard_deviation.toFixed(4))
 })
