@@ -109,10 +109,12 @@ func (t turns) add(j *wire.Job, s *wire.Stage, tasks int, index uint64) {
 // remember copies from the previous decision when the open jobs and their owners were last served. It includes lines that have no
 // ready stage at present, because two searches could otherwise pass a third line in the gaps between their trials.
 func (t turns) remember(last turns, open []*wire.Job) {
-	for _, j := range open {
+	for k, j := range open {
 		rememberStart(t.jobs, last.jobs, j.ID)
-		rememberStart(t.lines, last.lines, lineOf(j, false))
-		rememberStart(t.lines, last.lines, lineOf(j, true))
+		if k == 0 || lineOf(j, false) != lineOf(open[k-1], false) {
+			rememberStart(t.lines, last.lines, lineOf(j, false))
+			rememberStart(t.lines, last.lines, lineOf(j, true))
+		}
 	}
 }
 
@@ -170,7 +172,6 @@ func (t turns) serve(b backlog) {
 // formLines puts a range of each job's ready stages into their lines. Positions count only the stages that are not running. unread
 // has the first stage after each range.
 func (t turns) formLines(b backlog, from, to int) (lines []*line, unread []waitingStage) {
-	byID := map[lineID]*line{}
 	for _, j := range b.jobs {
 		position := 0
 		for s := range b.ready(j.ID) {
@@ -186,13 +187,12 @@ func (t turns) formLines(b backlog, from, to int) (lines []*line, unread []waiti
 				continue
 			}
 			id := lineOf(j, needsGPU(s))
-			l := byID[id]
-			if l == nil {
-				l = &line{id: id}
-				byID[id] = l
-				lines = append(lines, l)
+			k := slices.IndexFunc(lines, func(l *line) bool { return l.id == id })
+			if k < 0 {
+				k = len(lines)
+				lines = append(lines, &line{id: id})
 			}
-			l.stages = append(l.stages, waitingStage{standing: t.standingOf(j, s), job: j, stage: s})
+			lines[k].stages = append(lines[k].stages, waitingStage{standing: t.standingOf(j, s), job: j, stage: s})
 		}
 	}
 	for _, l := range lines {
