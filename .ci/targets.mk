@@ -73,6 +73,7 @@ bench-peers: build # compare training with PyTorch and oneDNN, and the import wi
 bench-peers-rekt: $(BUILD) # compare only rekt's training with PyTorch, which it installs; needs no oneDNN, g++ or root
 	@test -x $(VENV)/bin/pip || python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
+	COHORT_TEST_PYTHON=$(abspath $(VENV))/bin/python $(GO) test -count=1 -run PyTorchAgrees ./bench
 	bin/cohort bench peers --kind rekt --python $(VENV)/bin/python --count $(COUNT)
 
 # FLAGS takes the flags of `cohort bench job`, such as "--students 17000" or "--compare FILE".
