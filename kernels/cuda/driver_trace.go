@@ -99,5 +99,5 @@ func (t *tracer) readEvents() error {
 
 // finish writes the trace.
 func (t *tracer) finish() error {
-	return errors.Join(t.readEvents(), t.timeline.summarize().appendTo(t.path))
+	return errors.Join(t.readEvents(), t.timeline.summarizeTimes().appendTo(t.path))
 }

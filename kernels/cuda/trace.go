@@ -82,8 +82,8 @@ func (t *timeline) add(s span) {
 	t.previous = s.name
 }
 
-// summarize returns the trace of the calls so far.
-func (t *timeline) summarize() Trace {
+// summarizeTimes returns the trace of the calls so far.
+func (t *timeline) summarizeTimes() Trace {
 	trace := t.trace
 	for name, durations := range t.durations {
 		slices.Sort(durations)

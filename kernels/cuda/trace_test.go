@@ -33,7 +33,7 @@ func TestTimeline_SeparatesKernelsGapsAndHost(t *testing.T) {
 			{Name: traceRead, Launches: 2, Seconds: 2, MedianSeconds: 1},
 		},
 	}
-	if diff := cmp.Diff(want, line.summarize()); diff != "" {
+	if diff := cmp.Diff(want, line.summarizeTimes()); diff != "" {
 		t.Errorf("trace (-want +got):\n%s", diff)
 	}
 }

@@ -100,7 +100,7 @@ func TestSearchOverride_IsAValidSearch(t *testing.T) {
 		job := "{name: bench, kind: pipeline, data: {events: log.csv}, model: {kind: " + kind + "}}"
 		spec, err := jobfile.ParseSpec("job.yaml", []byte(job), plan{}.searchOverride(kind))
 		if err != nil {
-			t.Fatalf("%s: %v", kind, err)
+			t.Fatalf("the search job of %s does not parse: %v", kind, err)
 		}
 		if got := spec.Tune.Trials; got != 12 {
 			t.Errorf("%s: tune.trials = %d, want 12", kind, got)

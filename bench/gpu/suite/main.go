@@ -23,13 +23,13 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	// Without this, a closed pipe would end the program before it has stopped its commands.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	exitCode := execute(ctx, os.Args[1:], os.Stdout, os.Stderr)
+	exitCode := executeCommandLine(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	os.Exit(exitCode)
 }
 
-// execute returns 0 if no check has failed and all have run, 2 for a usage error, and otherwise 1.
-func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
+// executeCommandLine returns 0 if no check has failed and all have run, 2 for a usage error, and otherwise 1.
+func executeCommandLine(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	o, err := parseOptions(args, stderr)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
@@ -77,7 +77,7 @@ func runChecks(ctx context.Context, o options, checks []check, progress io.Write
 	}
 	all := r.runAll(ctx, checks)
 	_, _ = fmt.Fprintln(progress, goalsTable(all).markdown())
-	_, _ = fmt.Fprintf(progress, "%s The tables are in %s.\n", summarize(all), filepath.Join(o.out, reportFile))
+	_, _ = fmt.Fprintf(progress, "%s The tables are in %s.\n", summarizeResults(all), filepath.Join(o.out, reportFile))
 	if writeErr != nil {
 		return fmt.Errorf("write the results: %w", writeErr)
 	}
@@ -98,7 +98,7 @@ const reportFile = "results.md"
 
 // writeResults writes the tables, and the same results as JSON.
 func writeResults(dir string, all results, notes []string) error {
-	if err := replaceFile(filepath.Join(dir, reportFile), []byte(report(all, notes))); err != nil {
+	if err := replaceFile(filepath.Join(dir, reportFile), []byte(formatReport(all, notes))); err != nil {
 		return err
 	}
 	encoded, err := json.MarshalIndent(all, "", " ")

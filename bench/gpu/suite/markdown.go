@@ -45,7 +45,7 @@ func markdownRow(cells []string) string {
 // missing is the cell of a value that was not measured.
 const missing = "–"
 
-func code(text string) string                   { return "`" + text + "`" }
+func formatCode(text string) string             { return "`" + text + "`" }
 func formatSeconds(seconds float64) string      { return fmt.Sprintf("%.2f s", seconds) }
 func formatMilliseconds(seconds float64) string { return fmt.Sprintf("%.3f ms", 1e3*seconds) }
 func formatMicroseconds(seconds float64) string { return fmt.Sprintf("%.1f µs", 1e6*seconds) }

@@ -157,14 +157,14 @@ func (o options) notes() (notes []string) {
 	}
 	notes = append(notes, "The comparisons with PyTorch use simulated students.")
 	if o.events != "" {
-		notes[0] = "The comparisons with PyTorch use the log " + code(filepath.Base(o.events)) + "."
+		notes[0] = "The comparisons with PyTorch use the log " + formatCode(filepath.Base(o.events)) + "."
 	}
 	for _, override := range o.overrides {
-		notes = append(notes, "Every pipeline has "+code(override)+".")
+		notes = append(notes, "Every pipeline has "+formatCode(override)+".")
 	}
 	for _, entry := range os.Environ() {
 		if strings.HasPrefix(entry, "COHORT_GPU_") {
-			notes = append(notes, "The environment has "+code(entry)+".")
+			notes = append(notes, "The environment has "+formatCode(entry)+".")
 		}
 	}
 	return notes

@@ -59,7 +59,7 @@ func TestExecute_RejectsInvalidArguments(t *testing.T) {
 		"hash", "--skip cpus", "memcheck", "hashes --skip hashes", "--deadline 1s", "--limit -1s", "--unknown",
 		"--events missing.csv", "--events main.go --split main.go",
 	} {
-		if got := execute(t.Context(), append(strings.Fields(args), "--list"), io.Discard, io.Discard); got != 2 {
+		if got := executeCommandLine(t.Context(), append(strings.Fields(args), "--list"), io.Discard, io.Discard); got != 2 {
 			t.Errorf("%s: exit code = %d, want 2", args, got)
 		}
 	}

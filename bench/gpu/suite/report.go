@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// report returns all tables as a Markdown document. notes are sentences about the run's settings.
-func report(all results, notes []string) string {
+// formatReport returns all tables as a Markdown document. notes are sentences about the run's settings.
+func formatReport(all results, notes []string) string {
 	var b strings.Builder
 	b.WriteString("# GPU results\n\n")
 	if m := all.find(nameDoctor).Machine; m != nil {
@@ -23,8 +23,8 @@ func report(all results, notes []string) string {
 	tables := []table{goalsTable(all), stepsTable(all), peersTable(all), pipelinesTable(all)}
 	for _, kind := range []string{dkt, rekt} {
 		tables = append(tables,
-			stagesTable("Stages of the "+code(kind)+" pipelines", all.under(partJobs+"/"+kind)),
-			stagesTable("Stages of the "+code(kind)+" search", all.under(partSearch+"/"+kind)))
+			stagesTable("Stages of the "+formatCode(kind)+" pipelines", all.under(partJobs+"/"+kind)),
+			stagesTable("Stages of the "+formatCode(kind)+" search", all.under(partSearch+"/"+kind)))
 	}
 	tables = append(tables, profilesTable(all))
 	for _, r := range all {
@@ -37,14 +37,14 @@ func report(all results, notes []string) string {
 }
 
 func statusTable(all results) table {
-	t := table{title: "All results", method: summarize(all), header: []string{"Result", "Status", "Took", "Detail"}}
+	t := table{title: "All results", method: summarizeResults(all), header: []string{"Result", "Status", "Took", "Detail"}}
 	for _, r := range all {
-		t.add(code(r.Name), string(r.Status), fmt.Sprintf("%.1f s", r.Seconds), r.Detail)
+		t.add(formatCode(r.Name), string(r.Status), fmt.Sprintf("%.1f s", r.Seconds), r.Detail)
 	}
 	return t
 }
 
-func summarize(all results) string {
+func summarizeResults(all results) string {
 	return fmt.Sprintf("%d passed, %d failed, %d skipped, %d not run.",
 		all.count(passed), all.count(failed), all.count(skipped), all.count(notRun))
 }
@@ -52,9 +52,9 @@ func summarize(all results) string {
 // label returns a result's name for a table of measurements, which must not hide a failure.
 func (r result) label() string {
 	if r.Status == failed {
-		return code(r.Name) + " (failed)"
+		return formatCode(r.Name) + " (failed)"
 	}
-	return code(r.Name)
+	return formatCode(r.Name)
 }
 
 func stepsTable(all results) table {
@@ -87,7 +87,7 @@ func peersTable(all results) table {
 			if r.Fastest {
 				peer = "**" + peer + "**"
 			}
-			t.add(code(kind), r.work(), r.Precision, formatMilliseconds(r.CohortMS.Median/1e3),
+			t.add(formatCode(kind), r.work(), r.Precision, formatMilliseconds(r.CohortMS.Median/1e3),
 				peer, formatMilliseconds(r.PeerMS.Median/1e3), formatRatio(r.Ratio.Median))
 		}
 	}
@@ -107,7 +107,7 @@ func pipelinesTable(all results) table {
 		if p := r.Pipeline; p != nil && r.Name != nameTorchStage {
 			t.add(r.label(), strconv.FormatInt(p.Answers, 10), describeDevice(p), formatSeconds(p.seconds("total")),
 				formatSeconds(p.seconds("train")), formatSeconds(p.seconds("cpu")), strconv.Itoa(p.Epochs),
-				fmt.Sprintf("%.4f", p.TestAUC), code(fmt.Sprintf("%.12s", p.Weights)))
+				fmt.Sprintf("%.4f", p.TestAUC), formatCode(fmt.Sprintf("%.12s", p.Weights)))
 		}
 	}
 	return t
@@ -122,7 +122,7 @@ func stagesTable(title string, some results) table {
 		if r.Pipeline == nil {
 			continue
 		}
-		t.header = append(t.header, code(strings.SplitN(r.Name, "/", 3)[2]))
+		t.header = append(t.header, formatCode(strings.SplitN(r.Name, "/", 3)[2]))
 		pipelines = append(pipelines, r.Pipeline)
 		for _, stage := range r.Pipeline.Stages {
 			if !slices.Contains(stages, stage) {
@@ -134,7 +134,7 @@ func stagesTable(title string, some results) table {
 		return t
 	}
 	for _, stage := range append(stages, "outside", "total") {
-		row := []string{code(stage)}
+		row := []string{formatCode(stage)}
 		for _, p := range pipelines {
 			row = append(row, formatSeconds(p.seconds(stage)))
 		}

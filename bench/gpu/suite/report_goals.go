@@ -28,7 +28,7 @@ func (g *goals) addMeasured(work, goal, measured string, isMet bool) {
 func (g *goals) addMissing(work, goal string) { g.add(work, goal, "not measured", missing) }
 
 func (g *goals) addRaces(kind, precision string, minRatio float64, goal string) {
-	work := fmt.Sprintf("%s in %s", code(kind), precision)
+	work := fmt.Sprintf("%s in %s", formatCode(kind), precision)
 	before := len(g.rows)
 	peers := g.all.find(partPeers + "/" + kind)
 	for _, r := range peers.Races {
@@ -71,7 +71,7 @@ func (g *goals) addPipeline(kind string) {
 	}
 	group := jobGroup(kind, largeLog()) + "/"
 	usual := g.all.find(group + string(byDefault))
-	add(fmt.Sprintf("A default %s pipeline on 2.5 million answers, from the upload to the first prediction", code(kind)), usual)
+	add(fmt.Sprintf("A default %s pipeline on 2.5 million answers, from the upload to the first prediction", formatCode(kind)), usual)
 	forced := g.all.find(group + string(onGPU))
 	isRepetition := usual.Status == passed && usual.Pipeline.trainedOnGPU()
 	if forced.Status == passed && !isRepetition {
@@ -81,7 +81,7 @@ func (g *goals) addPipeline(kind string) {
 
 func (g *goals) addFirstStep(kind string) {
 	const goal = "One second"
-	work := fmt.Sprintf("From a %s task's start to its first step, with cached kernels", code(kind))
+	work := fmt.Sprintf("From a %s task's start to its first step, with cached kernels", formatCode(kind))
 	r := g.all.find(nameTracedJobs + "/" + kind)
 	if r.Status != passed {
 		g.addMissing(work, goal)
@@ -94,7 +94,7 @@ func (g *goals) addFirstStep(kind string) {
 
 func (g *goals) addSearch(kind string) {
 	const goal, minRatio = "Five times as fast as on the CPU cores", 5
-	work := fmt.Sprintf("A %s pipeline with a search of twelve trials and default settings", code(kind))
+	work := fmt.Sprintf("A %s pipeline with a search of twelve trials and default settings", formatCode(kind))
 	group := partSearch + "/" + kind + "/"
 	usual, cpu := g.all.find(group+string(byDefault)), g.all.find(group+string(onCPU))
 	if usual.Status != passed || cpu.Status != passed {

@@ -65,7 +65,7 @@ func kernelsTable(r result) table {
 	steps := float64(r.Trace.Steps)
 	total := tracedSeconds(r.Trace)
 	for _, k := range r.Trace.Kernels {
-		t.add(code(k.Name), fmt.Sprintf("%.2f", float64(k.Launches)/steps), formatMicroseconds(k.MedianSeconds),
+		t.add(formatCode(k.Name), fmt.Sprintf("%.2f", float64(k.Launches)/steps), formatMicroseconds(k.MedianSeconds),
 			formatMicroseconds(k.Seconds/steps), formatPercent(k.Seconds/total))
 	}
 	t.add("gaps", missing, missing, formatMicroseconds(r.Trace.GapSeconds/steps), formatPercent(r.Trace.GapSeconds/total))

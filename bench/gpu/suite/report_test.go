@@ -44,7 +44,7 @@ func inventedResults() results {
 
 func TestReport_MatchesTheGoldenFile(t *testing.T) {
 	const golden = "testdata/report.golden"
-	got := report(inventedResults(), []string{"These figures are invented."})
+	got := formatReport(inventedResults(), []string{"These figures are invented."})
 	if os.Getenv("COHORT_UPDATE") != "" {
 		if err := os.WriteFile(golden, []byte(got), 0o600); err != nil {
 			t.Fatal(err)

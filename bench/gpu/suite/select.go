@@ -12,16 +12,16 @@ import (
 // because it identifies the GPU and compiles the kernels, and "python" runs if another check needs it.
 func selectChecks(all []check, wanted, unwanted []string) (chosen []check, err error) {
 	for _, pattern := range slices.Concat(wanted, unwanted) {
-		if !slices.ContainsFunc(all, func(c check) bool { return matches(pattern, c.name) }) {
+		if !slices.ContainsFunc(all, func(c check) bool { return matchesPattern(pattern, c.name) }) {
 			return nil, fmt.Errorf("%q matches no result; --list prints their names", pattern)
 		}
 	}
 	isChosen := func(c check) bool {
 		isWanted := slices.ContainsFunc(wanted, func(pattern string) bool {
-			return matches(pattern, c.name) && (c.part() != partThorough || strings.HasPrefix(pattern, partThorough))
+			return matchesPattern(pattern, c.name) && (c.part() != partThorough || strings.HasPrefix(pattern, partThorough))
 		})
 		isDefault := len(wanted) == 0 && c.part() != partThorough
-		isUnwanted := slices.ContainsFunc(unwanted, func(pattern string) bool { return matches(pattern, c.name) })
+		isUnwanted := slices.ContainsFunc(unwanted, func(pattern string) bool { return matchesPattern(pattern, c.name) })
 		return (isWanted || isDefault) && !isUnwanted
 	}
 	if !slices.ContainsFunc(all, isChosen) {
@@ -38,8 +38,8 @@ func selectChecks(all []check, wanted, unwanted []string) (chosen []check, err e
 	return chosen, nil
 }
 
-// matches reports whether a pattern matches consecutive segments of a name. The syntax is that of path.Match.
-func matches(pattern, name string) bool {
+// matchesPattern reports whether a pattern matches consecutive segments of a name. The syntax is that of path.Match.
+func matchesPattern(pattern, name string) bool {
 	segments := strings.Split(name, "/")
 	length := strings.Count(pattern, "/") + 1
 	for first := 0; first+length <= len(segments); first++ {

@@ -68,8 +68,8 @@ type turns struct {
 
 func newTurns() turns { return turns{lines: map[lineID]share{}, jobs: map[string]share{}} }
 
-// weigh returns as how many tasks a running task counts. A command on the CPU counts with all the cores that it has reserved.
-func weigh(k *wire.Task, s *wire.Stage) int {
+// weighTask returns as how many tasks a running task counts. A command on the CPU counts with all the cores that it has reserved.
+func weighTask(k *wire.Task, s *wire.Stage) int {
 	if s.Kind == stagekind.Exec && !needsGPU(s) {
 		return max(k.Granted.Cores, 1)
 	}

@@ -67,7 +67,7 @@ func (l *lister) addChildren(name string, ancestors []fs.FileInfo) error {
 }
 
 func (l *lister) add(name string, ancestors []fs.FileInfo) error {
-	info, problem := follow(filepath.Join(l.dir, name), ancestors)
+	info, problem := followLink(filepath.Join(l.dir, name), ancestors)
 	include, err := l.filter(name, problem)
 	if include && errors.Is(problem, ErrBrokenLink) {
 		l.entries = append(l.entries, Entry{Name: name, Mode: fs.ModeSymlink, IsBrokenLink: true})
@@ -88,8 +88,8 @@ func (l *lister) add(name string, ancestors []fs.FileInfo) error {
 	return nil
 }
 
-// follow describes the file that a path leads to. Its errors do not repeat the path.
-func follow(file string, ancestors []fs.FileInfo) (fs.FileInfo, error) {
+// followLink describes the file that a path leads to. Its errors do not repeat the path.
+func followLink(file string, ancestors []fs.FileInfo) (fs.FileInfo, error) {
 	info, err := os.Stat(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
