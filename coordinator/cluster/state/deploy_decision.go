@@ -110,6 +110,8 @@ func (t *tx) recordStop(before *wire.Deployment, version int, reason string) {
 		})
 	case version == before.Next && before.Returning == "":
 		t.recordRollback(d.Model, version, reason)
+		t.refreshSafeRollbackTarget(d.Model)
+		t.appendTrafficChange(d.Model, wire.Route{Version: version}, reason, "")
 	}
 }
 

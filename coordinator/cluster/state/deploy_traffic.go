@@ -20,6 +20,8 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		if err := t.promoteWithTraffic(m, c); err != nil {
 			return "", err
 		}
+	} else {
+		t.recordTraffic(m, c)
 	}
 	t.applyTraffic(m, c)
 	return c.Model, nil
@@ -30,6 +32,7 @@ func (t *tx) applyTraffic(m trafficMove, c wire.MoveTraffic) {
 	if m.abandoned {
 		t.recordRollback(c.Model, m.from.Next, rollbackReason(c))
 		t.dropVersion(m.from, m.from.Next, wire.RolledBack, rollbackReason(c))
+		t.refreshSafeRollbackTarget(c.Model)
 		return
 	}
 	// During a rollout, the command may change the deployment's status even if the routes stay the same.
@@ -62,10 +65,11 @@ func (t *tx) promoteWithTraffic(m trafficMove, c wire.MoveTraffic) *wire.Error {
 
 // trafficMove describes the changes that a MoveTraffic command would make.
 type trafficMove struct {
-	from      *wire.Deployment
-	routes    []wire.Route
-	abandoned bool          // the command rolls back a new version that has no traffic yet, so it only stops that version's replicas
-	promotion *wire.Promote // nil if the production version does not change
+	from       *wire.Deployment
+	routes     []wire.Route
+	abandoned  bool          // the command rolls back a new version that has no traffic yet, so it only stops that version's replicas
+	promotion  *wire.Promote // nil if the production version does not change
+	overridden string        // the failed gates that an admin overrides for a split
 }
 
 // checkTraffic returns the changes that a command would make, or the reason to reject it. It only reads, so the leader
@@ -96,6 +100,10 @@ func (t *tx) checkTraffic(c wire.MoveTraffic) (m trafficMove, err *wire.Error) {
 		return m, err
 	}
 	if err := t.checkRoutes(m.from, m.routes); err != nil {
+		return m, err
+	}
+	m.overridden, err = t.checkSplit(m, c)
+	if err != nil {
 		return m, err
 	}
 	m.promotion, err = t.promotionOf(m.from, versionWithAllTraffic(m.routes), c)
@@ -151,7 +159,8 @@ func (t *tx) checkRoutes(d *wire.Deployment, routes []wire.Route) *wire.Error {
 }
 
 // promotionOf returns the promotion that is needed before a version can get all the traffic. It returns nil if the
-// version is already in production, or if version is 0, which means that the traffic is split.
+// version is already in production, or if version is 0, which means that the traffic is split. It also returns nil if the
+// command cancels the rollout of a version that is not in production.
 //
 // It returns an error if the model's gates do not allow the promotion. A rollback skips the gates, but its version must
 // have been in production before.
@@ -159,7 +168,12 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 	if version == 0 {
 		return nil, nil
 	}
-	if m := t.model(d.Model); m != nil && m.Production == version {
+	m := t.model(d.Model)
+	if m != nil && m.Production == version {
+		return nil, nil
+	}
+	cancelsRollout := c.Rollback && d.Next != 0 && d.Returning == ""
+	if cancelsRollout && t.level() >= featurelevel.SafeRollbacks && m.Production != d.Next {
 		return nil, nil
 	}
 	p := wire.Promote{

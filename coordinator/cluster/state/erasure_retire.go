@@ -71,7 +71,7 @@ func (t *tx) refreshRollbackTargets() {
 	}
 }
 
-// refreshRollbackTarget replaces the targets of a model's plain rollbacks if they are retired. Without a target, a
+// refreshRollbackTarget replaces the targets of a model's plain rollbacks if they are retired or rolled back. Without a target, a
 // deployment's rollback follows the model's history.
 func (t *tx) refreshRollbackTarget(model string) {
 	if t.level() < featurelevel.SafeRetraining {
@@ -80,6 +80,7 @@ func (t *tx) refreshRollbackTarget(model string) {
 	if d := t.deployment(model); d != nil && t.wouldUndoErasure(t.version(model, d.Previous)) {
 		t.setDeployment(*d, func(d *wire.Deployment) { d.Previous = 0 })
 	}
+	t.refreshSafeRollbackTarget(model)
 	m := t.model(model)
 	if !t.view().IsRetired(model, m.Previous) {
 		return

@@ -82,3 +82,57 @@ func TestModelRollback_SendsNoTrafficToAVersionWithoutReplicas(t *testing.T) {
 		t.Errorf("production = %d, want 3", got)
 	}
 }
+
+func TestRollback_OfARolloutChangesTheRegistryOnlyForItsOwnVersion(t *testing.T) {
+	for name, c := range map[string]struct{ level, promoted, wantProduction int }{
+		"another version":    {featurelevel.SafeRollbacks, 3, 3},
+		"its own version":    {featurelevel.SafeRollbacks, 2, 1},
+		"before the upgrade": {featurelevel.SafeRollbacks - 1, 3, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := testedManually(t, c.level, asIs)
+			l.version("j3", "w3", asIs)
+			l.route(split(1, 90, 2))
+			l.must(wire.CmdPromote, to(c.promoted, wire.Production))
+			l.rollBack(false)
+			if got := l.production(); got != c.wantProduction {
+				t.Errorf("production = %d, want %d", got, c.wantProduction)
+			}
+		})
+	}
+}
+
+func TestRollback_SkipsRolledBackVersions(t *testing.T) {
+	for _, level := range []int{featurelevel.SafeRollbacks - 1, featurelevel.SafeRollbacks} {
+		l := secondVersionReady(t, level)
+		l.route(all(2))
+		l.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 1, Stage: wire.Production, Force: true, Admin: true, Reason: "harmful"})
+		l.start(1)
+		l.route(all(1))
+		if level < featurelevel.SafeRollbacks {
+			if got := l.deployment().Previous; got != 2 {
+				t.Errorf("standby version before the upgrade = %d, want 2", got)
+			}
+			l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.SafeRollbacks})
+		}
+
+		l.declined(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true}, wire.CodeConflict, "nothing to roll back to")
+		l.declined(wire.CmdPromote, back(0), wire.CodeConflict, "were rolled back")
+		if got := l.s.Read().VersionBeforeServing(new(l.deployment())); got != 0 {
+			t.Errorf("from level %d: target without a standby version = %d, want none", level, got)
+		}
+		l.must(wire.CmdPromote, back(2))
+	}
+}
+
+func TestRollback_OfARolloutReturnsToARolledBackServingVersion(t *testing.T) {
+	l := servedInTurn(t, featurelevel.SafeRollbacks, 2)
+	l.must(wire.CmdPromote, back(0))
+	l.start(l.version("j3", "w3", asIs))
+	l.serve(3)
+	l.route(split(2, 90, 3))
+	l.rollBack(false)
+	if diff := cmp.Diff(all(2), l.deployment().Routes); diff != "" {
+		t.Errorf("routes (-want +got):\n%s", diff)
+	}
+}

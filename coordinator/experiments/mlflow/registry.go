@@ -65,7 +65,7 @@ type modelVersion struct {
 func describeModel(v *state.View, m *wire.Model) *registeredModel {
 	model := &registeredModel{Name: m.Name, Description: m.Description, Tags: sortedTags(m.Tags), view: v, changed: map[int]int64{}}
 	for _, c := range v.History(nil, m.Name) {
-		if c.What == wire.ChangeAlias || c.What == wire.ChangeForced {
+		if c.What == wire.ChangeAlias || c.What == wire.ChangeForced || c.What == wire.ChangeTraffic {
 			continue
 		}
 		if c.Imported != nil {
