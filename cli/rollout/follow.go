@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
 	"cohort/cli/exitcode"
 	"cohort/cli/humanize"
 	"cohort/cli/session"
@@ -27,22 +25,18 @@ func TrafficOf(routes []wire.Route) string {
 	return humanize.ValueOrDash(strings.Join(parts, ", "))
 }
 
-// RollBackTraffic requests a rollback, and waits if replicas must start first.
-func RollBackTraffic(p *session.Session, c *cli.Context, api *client.Client, model string, q wire.TrafficRequest) error {
-	out, err := api.RollBackDeployment(c.Context, model, q)
+// AwaitRollback returns a model's deployment. If a rollback is starting replicas, it first waits until the traffic has moved.
+func AwaitRollback(ctx context.Context, p *session.Session, api *client.Client, model string) (wire.DeploymentView, error) {
+	d, _, err := api.Deployment(ctx, model, 0, 0)
+	target := d.Next
+	if err != nil || d.Returning == "" || target == 0 {
+		return d, err
+	}
+	d, err = FollowDeployment(ctx, p, api, model, target)
 	if err != nil {
-		return err
+		return d, err
 	}
-	d, _, err := api.Deployment(c.Context, model, 0, 0)
-	if target := d.Next; err == nil && d.Returning != "" {
-		if d, err = FollowDeployment(c.Context, p, api, model, target); err == nil {
-			err = Failure(d, target)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return p.ModelChanged(out, "%s: %s", model, TrafficOf(d.Routes))
+	return d, Failure(d, target)
 }
 
 // FollowDeployment prints a rollout's progress until the rollout completes or stops. If the user shifts the traffic

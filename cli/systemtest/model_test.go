@@ -248,9 +248,6 @@ func TestModelCommands_SendRegistryChanges(t *testing.T) {
 		}
 		stays := strings.HasSuffix(c.out, "@2 is in production\n")
 		hint := "version 1 still receives the traffic; to shift it, run: cohort deploy start --addr " + url + " rasch@2\n"
-		if strings.HasPrefix(c.line, "rollback") {
-			hint = "\nWARNING: the traffic has NOT moved: 100 % @1.\nTo move it to version 2, run:\n  cohort model rollback --addr " + url + " --traffic rasch@2\n"
-		}
 		if stays != (o.err == hint) {
 			t.Errorf("%s says %q", c.line, o.err)
 		}

@@ -25,7 +25,8 @@ func (p *program) deployPromoteCommand() *cli.Command {
 	c.Description = `At 100 percent, the version is also promoted to production in the same atomic change. The version
 must pass its gates (otherwise the exit code is 3), and it must have been evaluated against the
 current production version (otherwise the exit code is 5). A lower percentage turns off the
-automatic rollout, so you must also shift the remaining traffic manually.`
+automatic rollout, so you must also shift the remaining traffic manually. It also requires the
+version to pass its gates, except for "improvement".`
 	return c
 }
 
@@ -84,14 +85,22 @@ func (p *program) deployRollbackCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		return rollout.RollBackTraffic(p.Session, c, api, d.Model,
-			wire.TrafficRequest{Reason: c.String("reason"), CheckIndex: expectedIndex(c, d)})
+		q := wire.TrafficRequest{Reason: c.String("reason"), CheckIndex: expectedIndex(c, d)}
+		out, err := api.RollBackDeployment(c.Context, d.Model, q)
+		if err != nil {
+			return err
+		}
+		d, err = rollout.AwaitRollback(c.Context, p.Session, api, d.Model)
+		if err != nil {
+			return err
+		}
+		return p.ModelChanged(out, "%s: %s", d.Model, rollout.TrafficOf(d.Routes))
 	})
 	c.Description = `The previous version also returns to production, and its gates are not checked again. A rollout
-that is in progress is canceled. Replicas that no longer receive traffic stop after a minute.
+that is in progress is canceled instead. Replicas without traffic stop after a minute.
 
-Each further rollback goes one version further back. If that version has no replicas, the
-command starts them and waits until the traffic has moved.`
+Each further rollback goes one version further back, skipping rolled-back versions. If that
+version has no replicas, the command starts them and waits until the traffic has moved.`
 	return c
 }
 

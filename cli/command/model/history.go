@@ -85,6 +85,8 @@ func changeText(c wire.ModelChange) string {
 		return "alias " + c.Alias + " dropped"
 	case c.What == wire.ChangeAlias:
 		return "alias " + c.Alias
+	case c.Percent != nil:
+		text = append(text, fmt.Sprintf("set to %d %%", *c.Percent))
 	case c.What == wire.ChangeForced:
 		text = append(text, "rollout")
 	case c.To != "" && c.What != wire.ChangeRegistered:

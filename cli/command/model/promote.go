@@ -1,8 +1,8 @@
 package model
 
 import (
+	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -75,13 +75,14 @@ func (p *program) warnIfNoTraffic(c *cli.Context, api *client.Client, v *wire.Mo
 
 func (p *program) modelRollbackCommand() *cli.Command {
 	flags := session.ClientFlags(
-		&cli.BoolFlag{Name: "traffic", Usage: "also shift all traffic to that version, and start its replicas if necessary"},
+		&cli.BoolFlag{Name: "traffic", Usage: "shift all traffic to that version, even if the rolled-back version has none"},
 		session.ReasonFlag(), modelCheckFlag(),
 	)
 	c := p.Command("rollback", "MODEL", "roll production back to an earlier production version", flags, p.rollBackModel)
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. Gates are not
-checked again. Without --traffic, students stay on the version that is serving. If a version is
-rolled back during its own rollout, that rollout is cancelled.`
+checked again. If the serving version is rolled back, any rollout is cancelled and the traffic
+moves too, as with "cohort deploy rollback". If a version is rolled back during its own rollout,
+its traffic returns to the serving version.`
 	return c
 }
 
@@ -94,7 +95,9 @@ func (p *program) rollBackModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	q := wire.Promote{Model: name, Rollback: true, Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index"))}
+	q := wire.Promote{
+		Model: name, Rollback: true, Traffic: c.Bool("traffic"), Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index")),
+	}
 	if version != "" {
 		v, err := api.Version(c.Context, name, version)
 		if err != nil {
@@ -110,34 +113,44 @@ func (p *program) rollBackModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.awaitTraffic(c, api, q); err != nil {
+		return err
+	}
 	if err := p.ModelChanged(out, "%s is in production", modelref.RefOf(&v.ModelVersion)); err != nil {
 		return err
 	}
-	return p.settleTraffic(c, api, &v.ModelVersion)
+	p.warnIfNoTraffic(c, api, &v.ModelVersion)
+	return nil
 }
 
-// settleTraffic handles the traffic after a rollback has restored v to production. With --traffic, it moves the traffic
-// to v. Otherwise, it warns if another version still receives traffic.
-func (p *program) settleTraffic(c *cli.Context, api *client.Client, v *wire.ModelVersion) error {
-	d, _, err := api.Deployment(c.Context, v.Model, 0, 0)
+// awaitTraffic waits until the traffic has followed the rollback q, if it follows.
+func (p *program) awaitTraffic(c *cli.Context, api *client.Client, q wire.Promote) error {
+	d, _, err := api.Deployment(c.Context, q.Model, 0, 0)
 	if refused, ok := errors.AsType[*wire.Error](err); ok && refused.Code == wire.CodeNotFound {
 		return nil
 	}
-	if err != nil || len(d.Routes) == 0 || d.Share(v.Version) == 100 {
+	if err != nil {
 		return err
 	}
-	if !c.Bool("traffic") {
-		_, err := fmt.Fprintf(p.Err,
-			"\nWARNING: the traffic has NOT moved: %s.\nTo move it to version %d, run:\n  cohort model rollback%s --traffic %s\n",
-			rollout.TrafficOf(d.Routes), v.Version, p.AddrFlag(c), modelref.RefOf(v))
+	if err := moveTrafficForOldLeader(c.Context, api, &d.Deployment, q); err != nil {
 		return err
 	}
-	q := wire.TrafficRequest{Reason: c.String("reason")}
-	if d.Next != 0 && d.Returning == "" && d.Base() != v.Version {
-		if _, err := api.RollBackDeployment(c.Context, v.Model, q); err != nil { // cancels the rollout
+	_, err = rollout.AwaitRollback(c.Context, p.Session, api, q.Model)
+	return err
+}
+
+// moveTrafficForOldLeader completes a rollback during a rolling upgrade, because a leader of release 1.30 changes only the registry.
+// It names the target, so it cannot go back a second time.
+func moveTrafficForOldLeader(ctx context.Context, api *client.Client, d *wire.Deployment, q wire.Promote) error {
+	m, _, err := api.Model(ctx, q.Model, 0, 0)
+	if err != nil || !d.LagsBehindRollback(&m.Model, q.Traffic) {
+		return err
+	}
+	if d.Next != 0 && d.Returning == "" { // cancels the rollout
+		if _, err := api.RollBackDeployment(ctx, q.Model, wire.TrafficRequest{Reason: q.Reason, CheckIndex: d.ModifyIndex}); err != nil {
 			return err
 		}
 	}
-	q.Version = v.Version
-	return rollout.RollBackTraffic(p.Session, c, api, v.Model, q)
+	_, err = api.RollBackDeployment(ctx, q.Model, wire.TrafficRequest{Version: m.Production, Reason: q.Reason})
+	return err
 }
