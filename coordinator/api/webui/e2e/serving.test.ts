@@ -94,6 +94,7 @@ test('production and traffic are rolled back together', async () => {
   await page.getByText(`Version ${model} @1 is in production.`).waitFor()
   const deployment = await (await fetch(`${cluster.url}/v1/deployments/${model}`)).json()
   expect(deployment.routes).toEqual([{ version: 1, percent: 100 }])
+  await page.getByText('browser set the traffic of version 2 to 0 %').waitFor()
 })
 
 test('a version shows how it has predicted live answers', async () => {

@@ -42,6 +42,8 @@ export function sentence(c: ModelChange): string {
       return `${who} rolled back to ${version}${c.before ? ` from version ${c.before}` : ''}`
     case 'forced':
       return `${who} forced a rollout of ${version}`
+    case 'traffic':
+      return `${who} set the traffic of ${version} to ${c.percent} %`
     case 'alias':
       return c.version ? `${who} gave ${version} the alias ${c.alias}` : `${who} removed the alias ${c.alias}`
     case 'note':

@@ -1,19 +1,18 @@
-import { path, write } from '../lib/api'
+import { path } from '../lib/api'
 import { decimal } from '../lib/format'
 import { useLive, useOnce } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
-import type { Deployment, Job, Model, ModelView, Version } from '../lib/types'
+import type { Job, Model, ModelView, Version } from '../lib/types'
 import { countVersions } from '../lib/versions'
-import { Ask } from '../ui/ask'
 import { Name } from '../ui/clamp'
 import { DateTime } from '../ui/date-time'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
-import { rollbackOf } from './deploy-actions'
 import { MasteryTarget } from './mastery-target'
 import { History } from './model-history'
+import { RollBack } from './model-rollback'
 import { Promote } from './promote'
 import { VersionScreen } from './version'
 
@@ -201,20 +200,4 @@ function describeStage(m: ModelView, v: Version): string {
 function ProductionTarget({ version: v }: { version: Version | undefined }) {
   const job = useOnce<Job>(v?.job && !v.starter ? path('jobs', v.job) : undefined).value
   return v && job ? <MasteryTarget result={job.result} of={`version ${v.version}`} /> : null
-}
-
-function RollBack({ model: m }: { model: ModelView }) {
-  const deployments = useLive<Deployment[]>('/v1/deployments').value
-  if (!deployments) return null
-  const back = rollbackOf(m, deployments)
-  return (
-    <Ask
-      label="Roll back"
-      bad
-      title={`Roll back production to ${m.name}@${m.previous}?`}
-      text={`Version ${m.production} will be removed from production. Gates are not checked again. ${back.traffic}`.trim()}
-      fields={[{ name: 'reason', label: 'Reason' }]}
-      run={({ reason }) => write(back.path, { ...back.body, reason })}
-    />
-  )
 }
