@@ -29,6 +29,7 @@ func (s *school) startCluster(t *testing.T) {
 	s.simCluster = &simCluster{t: t, ids: coordinatorIDs, cores: 8, configure: s.setUpCoordinator, configureWorker: s.setUpWorker}
 	startSimCluster(s.simCluster, 1)
 	s.api = s.adminClient(s.addrs...)
+	s.colleague = s.userClient("ben", "", s.addrs)
 	s.direct = map[string]*client.Client{}
 	for k, id := range s.ids {
 		s.direct[id] = s.adminClient(s.addrs[k])
@@ -63,10 +64,14 @@ func (s *school) setUpWorker(c *worker.Config) {
 }
 
 func (s *school) adminClient(addrs ...string) *client.Client {
+	return s.userClient("admin", schoolAdminToken, addrs)
+}
+
+func (s *school) userClient(name, token string, addrs []string) *client.Client {
 	transport := &http.Transport{DialContext: s.net.Host("office").Dial}
 	s.apis = append(s.apis, transport)
 	return client.New(addrs, client.Options{
-		HTTP: &http.Client{Transport: transport}, Actor: "admin", Token: schoolAdminToken, Patience: 30 * time.Second,
+		HTTP: &http.Client{Transport: transport}, Actor: name, Token: token, Patience: 30 * time.Second,
 	})
 }
 

@@ -37,13 +37,14 @@ func (s *school) scale(c *courseLedger, choice int) error {
 func (s *school) startRollout(c *courseLedger, version int, spec jobfile.DeploySpec) error {
 	request := wire.DeployRequest{Version: version, Spec: spec, Auto: true, Force: true, Reason: "the teachers prefer it"}
 	_, err := s.api.StartDeployment(s.t.Context(), c.name, request)
+	c.recordRequest(version, true, err)
 	c.stopped = c.stopped && err != nil
 	c.settings = s.deploymentSettings(c)
 	return err
 }
 
-func (s *school) rollBackDeployment(c *courseLedger, _ int) error {
-	_, err := s.api.RollBackDeployment(s.t.Context(), c.name, wire.TrafficRequest{})
+func (s *school) rollBackDeployment(c *courseLedger, choice int) error {
+	_, err := s.chooseUser(choice).RollBackDeployment(s.t.Context(), c.name, wire.TrafficRequest{})
 	s.checkRollback(c, err)
 	c.settings = s.deploymentSettings(c)
 	return err

@@ -53,6 +53,7 @@ var userOperations = map[string]userOperation{
 	"skip-features": {(*school).runWithoutFeatures, 1, 1},
 	"erase-guest":   {(*school).eraseGuest, 2, 0},
 
+	"failing-experiment": {(*school).registerFailingVersion, 1, 0},
 	"experiment":         {(*school).runRegisterOnly, 2, 1},
 	"experiment-release": {(*school).runExperiment, 1, 1},
 
@@ -65,6 +66,7 @@ var userOperations = map[string]userOperation{
 
 	"deploy":   {(*school).deploy, 4, 3},
 	"canary":   {(*school).deployCanary, 2, 2},
+	"split":    {(*school).splitTraffic, 3, 2},
 	"scale":    {(*school).scale, 3, 3},
 	"rollback": {(*school).rollBackDeployment, 3, 8},
 	"retire":   {(*school).stopIdleVersions, 2, 2},

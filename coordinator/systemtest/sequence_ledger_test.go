@@ -56,6 +56,7 @@ type courseLedger struct {
 	undone    map[string]bool       // items whose resolution was undone
 	settings  jobfile.DeploySpec    // zero while the model is not deployed
 	stopped   bool                  // a user has stopped the model, and has not started it again
+	named     map[int]bool          // the versions that a user has just asked for; true if an admin has overridden the gates
 
 	pipeline    string // the current name of the course's pipeline
 	wasRenamed  bool
@@ -64,6 +65,7 @@ type courseLedger struct {
 
 func newCourseLedger(name string) *courseLedger {
 	c := &courseLedger{name: name, pipeline: name, answers: answerBook{}, exported: answerBook{}, undone: map[string]bool{}}
+	c.named = map[int]bool{}
 	for name == exportedCourse && c.enrolled < firstClassSize {
 		student := c.newStudent()
 		c.exported[student] = c.nextAnswers(student, firstAnswers)

@@ -30,11 +30,15 @@ func (s *school) promote(c *courseLedger, choice int) error {
 	request.Model = c.name
 	request.Version = s.chooseVersion(c.name, choice)
 	_, err := s.api.Promote(s.t.Context(), request)
+	if request.Stage == wire.Production {
+		c.recordRequest(request.Version, request.Force, err)
+	}
 	return err
 }
 
-func (s *school) rollBackModel(c *courseLedger, _ int) error {
-	_, err := s.api.Promote(s.t.Context(), wire.Promote{Model: c.name, Rollback: true})
+// rollBackModel rolls the registry back. High choices also ask for the traffic.
+func (s *school) rollBackModel(c *courseLedger, choice int) error {
+	_, err := s.chooseUser(choice).Promote(s.t.Context(), wire.Promote{Model: c.name, Rollback: true, Traffic: choice >= 70})
 	s.checkRollback(c, err)
 	return err
 }

@@ -17,11 +17,12 @@ import (
 // school performs operations on a simulated cluster, and remembers what the cluster has acknowledged.
 type school struct {
 	*simCluster
-	api    *client.Client            // an admin's client for any coordinator
-	direct map[string]*client.Client // an admin's client for each coordinator
-	hold   stageHold
-	errors errorLog
-	logf   func(format string, args ...any)
+	api       *client.Client            // an admin's client for any coordinator
+	direct    map[string]*client.Client // an admin's client for each coordinator
+	colleague *client.Client            // the client of a second user, who has no admin token
+	hold      stageHold
+	errors    errorLog
+	logf      func(format string, args ...any)
 
 	courses map[string]*courseLedger
 	lake    *lakeLedger // nil until an operation uses the lake
@@ -124,7 +125,8 @@ func (s *school) settle() {
 	}
 }
 
-// unfinishedWork returns an error that describes work in progress. It ignores held jobs and the canary phase of rollouts.
+// unfinishedWork returns an error that describes work in progress. It ignores held jobs, the canary phase of rollouts,
+// and rollouts that wait for a user.
 func (s *school) unfinishedWork() error {
 	v := s.view()
 	for _, j := range v.OpenJobs() {
@@ -138,7 +140,8 @@ func (s *school) unfinishedWork() error {
 		return fmt.Errorf("job %s is %s: %s", j.ID, j.Status, j.Reason)
 	}
 	for _, d := range v.Deployments(nil) {
-		if d.Status == wire.Starting {
+		awaitsUser := !d.Auto && len(v.Replicas(d.Model)[d.Next]) > 0
+		if d.Status == wire.Starting && !awaitsUser {
 			return fmt.Errorf("deployment %s is starting: %s", d.Model, d.Reason)
 		}
 	}
