@@ -23,8 +23,8 @@ const ScheduleHelp = `
 
 If the job file has a schedule section, the command saves the schedule and runs the job once
 immediately. An existing schedule with the same name is replaced, and the command prints the
-changes. Overrides from --set apply only to this run and do not change a saved schedule. The
-exceptions are overrides of the "name" and "schedule" keys.`
+changes. Changing another user's schedule requires --release. Overrides from --set apply only to
+this run, except those of the "name" and "schedule" keys.`
 
 // ScheduleCheckFlag returns the flag --check-index of a schedule.
 func ScheduleCheckFlag() cli.Flag {

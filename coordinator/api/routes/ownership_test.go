@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
@@ -119,6 +120,35 @@ func TestScheduleAPI_RefusesASecondScheduleForAModel(t *testing.T) {
 		_, err := b.api.PutSchedule(t.Context(), step.request)
 		if got := err != nil; got != step.refused {
 			t.Errorf("%s: error = %v, want a refusal: %t", step.name, err, step.refused)
+		}
+	}
+}
+
+func TestScheduleAPI_RefusesAColleaguesChange(t *testing.T) {
+	b := newBench(t)
+	b.ready()
+	ben := client.New([]string{b.url}, client.Options{Actor: "ben"})
+	defer ben.Close()
+	const edited = owningFile + "priority: 1"
+	for _, step := range []struct {
+		name    string
+		user    *client.Client
+		request wire.ScheduleRequest
+		refused bool
+		owner   string
+	}{
+		{"first", b.api, wire.ScheduleRequest{Spec: owningFile}, false, "ann"},
+		{"same file", ben, wire.ScheduleRequest{Spec: owningFile}, false, "ann"},
+		{"edit", ben, wire.ScheduleRequest{Spec: edited}, true, "ann"},
+		{"edit with release", ben, wire.ScheduleRequest{Spec: edited, Release: true}, false, "ben"},
+		{"outdated file of the former owner", b.api, wire.ScheduleRequest{Spec: owningFile}, true, "ben"},
+	} {
+		_, err := step.user.PutSchedule(t.Context(), step.request)
+		if got := err != nil; got != step.refused {
+			t.Errorf("%s: error = %v, want a refusal: %t", step.name, err, step.refused)
+		}
+		if s, _ := b.state.Read().Schedule(nil, "nightly"); s.Owner != step.owner {
+			t.Errorf("%s: owner = %q, want %q", step.name, s.Owner, step.owner)
 		}
 	}
 }

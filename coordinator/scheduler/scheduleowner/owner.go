@@ -1,0 +1,42 @@
+// Package scheduleowner decides who owns a schedule, so that a colleague's edited copy of its file does not replace it by accident.
+// It is not access control: every operator may override the refusal.
+package scheduleowner
+
+import (
+	"context"
+	"fmt"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/lake"
+)
+
+// Edit is a request to store a schedule.
+type Edit struct {
+	User    string
+	Text    string // the job file
+	Release bool   // the user may change another user's schedule
+}
+
+// Choose returns a schedule's owner after an edit: the user who last changed its settings. It returns a conflict if the edit changes
+// another user's schedule without Release. stored is nil for a new schedule, and uploads holds the files that both job files name.
+func Choose(ctx context.Context, uploads lake.Blobs, level int, stored *wire.Schedule, edit Edit) (string, error) {
+	if level < featurelevel.ScheduleOwners {
+		return "", nil
+	}
+	if stored == nil || stored.Owner == edit.User {
+		return edit.User, nil
+	}
+	changes, err := compareFiles(ctx, uploads, stored.Spec, edit.Text)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("compare the job file with schedule %s: %w", stored.Name, err)
+	case len(changes) == 0:
+		return stored.Owner, nil
+	case stored.Owner == "" || edit.Release:
+		return edit.User, nil
+	}
+	const format = "%s last changed schedule %s, and this file differs from it (%s): " +
+		"to try this file once, pass --set schedule=null; to replace the schedule, pass --release"
+	return "", &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(format, stored.Owner, stored.Name, summarizeChanges(changes))}
+}
