@@ -3,9 +3,11 @@ package state
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // checkRegisterOnly refuses a register-only job's request to promote or deploy a version. job is empty for a user's request. The
@@ -51,6 +53,23 @@ func (v *View) AdviseOnRelease(version *wire.ModelVersion, job string) string {
 		return fmt.Sprintf(`%sfinish its rollout with "cohort deploy promote %s"`, lead, version.Model)
 	}
 	return fmt.Sprintf("%swait for the rollout of %s@%d, %s", lead, version.Model, incoming, steps)
+}
+
+// refuseOldBaseline refuses a version whose evaluation e did not compare it with the production version. The file of a register-only job
+// may not have the job's settings, so that job must be retried instead.
+func (t *tx) refuseOldBaseline(m *wire.Model, v *wire.ModelVersion, e *wire.Evaluation) *wire.Error {
+	compared := fmt.Sprintf("version %d of model %s was compared with %s", v.Version, m.Name, describeVersion(e.Baseline))
+	job, _, _ := strings.Cut(e.ID, "/")
+	j := t.job(job)
+	if t.level() < featurelevel.ReleaseAdvice || j == nil || !j.RegisterOnly || !t.view().needsReevaluation(v) {
+		return refuseWith(wire.CodeConflict, "%s, but in production is %s: evaluate it again", compared, describeVersion(m.Production))
+	}
+	advice := t.view().AdviseOnRelease(v, job)
+	if d, ok := t.view().Deployment(nil, m.Name); ok && d.Next == v.Version { // the advice would be to repeat the refused command
+		advice = fmt.Sprintf(`run "cohort job retry %s --from %s", which names the command that releases the version`, job, evaluateStage)
+	}
+	return refuseWith(wire.CodeConflict, "%s, but production now has %s: %s; the schedule's next run may replace the version",
+		compared, describeVersion(m.Production), advice)
 }
 
 // canaryFlagOf returns the flag that gives a release the canary that a job has asked for, or "" if it needs none.

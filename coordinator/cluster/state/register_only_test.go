@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (l *log) submitRegisterOnly(id string, stages ...wire.Stage) {
@@ -83,6 +84,41 @@ func TestRegisterOnly_UpdatesItsAdviceWhenProductionChanges(t *testing.T) {
 	const want = "rasch@3 is already in production"
 	if got := jobview.Of(v, nil, j, 0).ResultNote; !strings.Contains(got, want) {
 		t.Errorf("note = %q, want %q", got, want)
+	}
+}
+
+func TestRegisterOnly_AdvisesARetryIfAReleaseHasAnOldBaseline(t *testing.T) {
+	const (
+		generic = "in production is version 2: evaluate it again"
+		retry   = `run "cohort job retry trial --from evaluate", `
+		warning = "; the schedule's next run may replace the version"
+	)
+	for name, c := range map[string]struct {
+		level                    int
+		isExperiment, hasRollout bool
+		text                     string
+	}{
+		"experiment":     {level: wire.FeatureLevel, isExperiment: true, text: retry + `and then "cohort deploy start rasch@3"` + warning},
+		"own rollout":    {level: wire.FeatureLevel, isExperiment: true, hasRollout: true, text: retry + "which names the command"},
+		"other job":      {level: wire.FeatureLevel, text: generic},
+		"previous level": {level: featurelevel.ReleaseAdvice - 1, isExperiment: true, text: generic},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := servingAt(t, c.level)
+			job := wire.Job{ID: "trial", Name: "trial", RegisterOnly: c.isExperiment}
+			l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: job, Stages: l.lifeOf("w3")})
+			l.ends("trial", "w3", asIs)
+			if c.hasRollout {
+				l.start(3)
+			}
+			l.must(wire.CmdPromote, to(2, wire.Production))
+			l.declined(wire.CmdPromote, to(3, wire.Production), wire.CodeConflict, c.text)
+			if !c.hasRollout {
+				start := startOf(3)
+				start.Auto = true
+				l.declined(wire.CmdStartDeployment, start, wire.CodeConflict, c.text)
+			}
+		})
 	}
 }
 
