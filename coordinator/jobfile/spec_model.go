@@ -10,8 +10,7 @@ type GatesSpec struct {
 	// Improvement is the minimum relative gain in AUC over the production model. The gain must also be statistically
 	// significant: the lower bound of its confidence interval must be above 0.
 	Improvement float64 `yaml:"improvement" json:"improvement"`
-	// AcceptNewer lets a model with new data and the production version's training settings pass `gates.improvement` unless it
-	// is worse. Use it for regular retraining.
+	// AcceptNewer lets a model with newer data pass `gates.improvement` unless it is worse. Use it for regular retraining.
 	AcceptNewer bool `yaml:"accept_newer,omitempty" json:"accept_newer,omitempty"`
 	// FoldSpread is the maximum coefficient of variation of the folds' AUC. It requires `cross_validate.folds`.
 	// A limit of 0.05 or more rises to 2.5 times the folds' sampling noise, if that is larger.

@@ -143,7 +143,7 @@ var (
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
 			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals, featurelevel.NewerModels, featurelevel.DividedStages,
-			featurelevel.ChangedSettings,
+			featurelevel.ChangedSettings, featurelevel.IgnoredSettings,
 		},
 		AllCores: true,
 		Inputs: contents{

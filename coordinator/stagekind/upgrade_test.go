@@ -14,6 +14,7 @@ func TestVersionAt_RisesWhereOldWorkersLackRules(t *testing.T) {
 		stagekind.Exec:     featurelevel.ExecResources,
 		stagekind.Extract:  featurelevel.FullExports,
 		stagekind.Validate: featurelevel.UnusableRows,
+		stagekind.Evaluate: featurelevel.IgnoredSettings,
 		stagekind.Promote:  featurelevel.OrderedReleases,
 		stagekind.Test:     featurelevel.ScriptModels,
 		stagekind.Cross:    featurelevel.SmallFolds,

@@ -35,19 +35,21 @@ func TestNewerModels_NeedNoGain(t *testing.T) {
 
 		c.enrol(5)
 		c.wantProduction("new data without the setting", strict, 2)
-		c.wantProduction("an experiment", accepting+"train: {seed: 7}", 2)
-		c.wantProduction("new data", accepting, 5)
-		c.wantProduction("nothing new", accepting+"fresh: true", 5)
+		c.wantProduction("new data and another setting", accepting+"train: {seed: 7}", 4)
+		c.wantProduction("only another setting", accepting, 4)
+		c.enrol(5)
+		c.wantProduction("new data", accepting, 6)
+		c.wantProduction("nothing new", accepting+"fresh: true", 6)
 
 		c.erase(physicsStudent(3))
-		c.wantProduction("nothing new after an erasure", accepting, 7)
+		c.wantProduction("nothing new after an erasure", accepting, 8)
 		c.enrol(5)
-		c.wantProduction("new data after an erasure", accepting, 9)
+		c.wantProduction("new data after an erasure", accepting, 10)
 
 		c.enrol(5)
-		c.wantProduction("a mastery target", strict+"mastered: {right: 0.8}", 10)
+		c.wantProduction("a mastery target", strict+"mastered: {right: 0.8}", 11)
 		c.enrol(5)
-		c.wantProduction("the same target", strict+"mastered: {right: 0.8}", 10)
+		c.wantProduction("the same target", strict+"mastered: {right: 0.8}", 11)
 	})
 }
 

@@ -27,8 +27,8 @@ func (e *Evaluation) WithGateSummaries() *Evaluation {
 	return &described
 }
 
-// SummarizeFailedGates returns the joined summaries of the failed gates, or "" if all gates pass. If gates.accept_newer would have
-// relaxed a failed gate, it also says which settings have prevented that.
+// SummarizeFailedGates returns the joined summaries of the failed gates, or "" if all gates pass. For a candidate that had
+// only to be no worse, it also says how to find the cause.
 func (e *Evaluation) SummarizeFailedGates() string {
 	var summaries []string
 	isRelaxable := false
@@ -37,6 +37,9 @@ func (e *Evaluation) SummarizeFailedGates() string {
 			summaries = append(summaries, g.Summary)
 			isRelaxable = isRelaxable || g.Name == "improvement" || g.Name == GateStarter
 		}
+	}
+	if slices.ContainsFunc(e.Gates, e.isWorseUpdate) {
+		summaries = append(summaries, e.adviseOnDiff())
 	}
 	if isRelaxable && len(e.ChangedSettings) > 0 {
 		summaries = append(summaries, e.explainChangedSettings())

@@ -49,7 +49,7 @@ func TestGateSummaries_MarkGatesThatPassWithoutRunning(t *testing.T) {
 	}
 }
 
-func TestGateSummaries_NameTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
+func TestGateSummaries_KeepTheChangedSettingsOfEarlierLevels(t *testing.T) {
 	t.Parallel()
 	const explanation = "gates.accept_newer did not apply, because the training settings differ from those of version 4 in " +
 		"split.train_window, train.lr: restore those settings, or"

@@ -5,14 +5,15 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/featurelevel"
 )
 
-// Update says how a candidate differs from a production version that has the same training settings.
+// Update says how a candidate differs from the production version. Training settings do not count.
 type Update string
 
 // The kinds of updates.
 const (
-	UpdateData  Update = "data"  // only the dataset has changed
+	UpdateData  Update = "data"  // the dataset is newer
 	UpdateRules Update = "rules" // a serving rule, the mastery target or the mask key has changed, and possibly the dataset
 	// UpdateErasure means that the dataset is production's without the erased students, whose erasures wait for a deadline.
 	UpdateErasure Update = "erasure"
@@ -34,11 +35,8 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 		notWorse.Pass = false
 		notWorse.Text += ", but it is close to chance, so the comparison shows nothing: check the data"
 	}
-	if e.Update == UpdateErasure {
-		return notWorse
-	}
 	if acceptsUpdate(g, e) {
-		notWorse.Text += fmt.Sprintf(" (new %s must not make the model worse)", e.Update)
+		notWorse.Text += explainUpdate(notWorse, e)
 		return notWorse
 	}
 	if e.Update == UpdateData && notWorse.Pass {
@@ -47,12 +45,41 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 	if len(e.ChangedSettings) > 0 {
 		better.Text += "; " + e.explainChangedSettings()
 	} else if g.AcceptNewer && e.Baseline != 0 {
-		better.Text += "; gates.accept_newer applies only to new data that lacks none of production's answers, with production's training settings"
+		better.Text += "; gates.accept_newer applies only to new data that lacks none of production's answers"
+		if e.Level < featurelevel.IgnoredSettings {
+			better.Text += ", with production's training settings"
+		}
 	}
 	return better
 }
 
-// explainChangedSettings says why gates.accept_newer did not apply, and how to make it apply again.
+// explainUpdate returns the end of the text of a gate that an update passes unless it is worse. Apply stores that text, so it depends
+// on the evaluation's level.
+func explainUpdate(r GateResult, e Evaluation) string {
+	switch {
+	case e.isWorseUpdate(r):
+		return "; " + e.adviseOnDiff()
+	case e.Update == UpdateErasure:
+		return ""
+	case e.Level < featurelevel.IgnoredSettings:
+		return fmt.Sprintf(" (new %s must not make the model worse)", e.Update)
+	case r.Pass:
+		return fmt.Sprintf(" (a version with new %s needs no gain)", e.Update)
+	}
+	return ""
+}
+
+// isWorseUpdate reports whether the gate "improvement" has failed although it required no gain, and a setting may be the cause.
+func (e *Evaluation) isWorseUpdate(r GateResult) bool {
+	return r.Name == "improvement" && !r.Pass && r.Bound < 0 && r.Value < r.Bound && e.Level >= featurelevel.IgnoredSettings
+}
+
+// adviseOnDiff names the command that compares the candidate with production. An evaluation precedes the candidate's version number.
+func (e *Evaluation) adviseOnDiff() string {
+	return fmt.Sprintf(`to see what has changed, run "cohort model diff %s@%d @VERSION" with this version's number`, e.Model, e.Baseline)
+}
+
+// explainChangedSettings says why gates.accept_newer did not apply below featurelevel.IgnoredSettings. Apply stores this text.
 func (e *Evaluation) explainChangedSettings() string {
 	const format = "gates.accept_newer did not apply, because the training settings differ from those of %s in %s: " +
 		"restore those settings, or have an admin promote or deploy this version once with --force --reason"

@@ -38,6 +38,41 @@ func TestCheckGates_AcceptsAnUpdateUnlessItIsWorse(t *testing.T) {
 	}
 }
 
+func TestCheckGates_NamesModelDiffForAWorseUpdate(t *testing.T) {
+	const diff, blame = "cohort model diff algebra@4", "new data must not make the model worse"
+	for name, c := range map[string]struct {
+		level           int
+		auc, production float64
+		update          wire.Update
+		namesDiff       bool
+		blamesData      bool
+	}{
+		"worse":         {level: featurelevel.IgnoredSettings, auc: 0.7, production: 0.8, update: wire.UpdateData, namesDiff: true},
+		"no worse":      {level: featurelevel.IgnoredSettings, auc: 0.799, production: 0.8, update: wire.UpdateData},
+		"only guesses":  {level: featurelevel.IgnoredSettings, auc: 0.51, production: 0.51, update: wire.UpdateData},
+		"no update":     {level: featurelevel.IgnoredSettings, auc: 0.799, production: 0.8},
+		"earlier level": {level: featurelevel.ChangedSettings, auc: 0.7, production: 0.8, update: wire.UpdateData, blamesData: true},
+	} {
+		e := wire.Evaluation{
+			Model: "algebra", Baseline: 4, Level: c.level, Update: c.update,
+			Of: wire.Measures{AUC: c.auc, Answers: 10_000}, Against: wire.Measures{AUC: c.production},
+		}
+		e.Gates = wire.CheckGates(jobfile.GatesSpec{Improvement: 0.0001, AcceptNewer: true}, e)
+		text := e.Gates[0].Text
+		for _, s := range []string{text, e.SummarizeFailedGates()} {
+			if got := strings.Contains(s, diff); got != c.namesDiff {
+				t.Errorf("%s: %q names model diff: %t, want %t", name, s, got, c.namesDiff)
+			}
+		}
+		if got := strings.Contains(text, blame); got != c.blamesData {
+			t.Errorf("%s: %q blames the data: %t, want %t", name, text, got, c.blamesData)
+		}
+		if strings.Contains(text, "training settings") {
+			t.Errorf("%s: got %q, want no mention of training settings", name, text)
+		}
+	}
+}
+
 func TestCheckGates_RefusesAnUpdateThatOnlyGuesses(t *testing.T) {
 	g := jobfile.GatesSpec{Improvement: 0.0001, AcceptNewer: true}
 	for auc, want := range map[float64]string{0.52: "improvement", 0.54: ""} {

@@ -1,15 +1,13 @@
 package evaluate
 
 import (
-	"encoding/json"
-	"slices"
 	"testing"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/worker/train"
+	"cohort/dkt/checkpoint"
+	"cohort/kernels"
 	"cohort/worker/train/traintest"
 )
 
@@ -41,9 +39,9 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		"other mask key":    {func(s *setup) { s.old.Dataset = remasked }, wire.UpdateRules},
 		"earlier rules":     {func(s *setup) { s.old.ConfirmsProgress = false }, wire.UpdateRules},
 		"other kernels":     {func(s *setup) { s.old.Train.Kernels = "neon" }, wire.UpdateData},
-		"other rate":        {func(s *setup) { s.old.Train.LR *= 2 }, ""},
-		"other window":      {func(s *setup) { s.old.Split.TrainWindow = 1 }, ""},
-		"other multi_skill": {func(s *setup) { s.old.MultiSkill = lake.First }, ""},
+		"other rate":        {func(s *setup) { s.old.Train.LR *= 2 }, wire.UpdateData},
+		"other window":      {func(s *setup) { s.old.Split.TrainWindow = 1 }, wire.UpdateData},
+		"other multi_skill": {func(s *setup) { s.old.MultiSkill = lake.First }, wire.UpdateData},
 		"tuned rate":        {func(s *setup) { s.inputs["best"] = r.put(map[string]float64{"train.lr": 0.123}) }, wire.UpdateData},
 		"erasure":           {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset} }, ""},
 		"erasure deadline":  {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset, Deadline: 1} }, wire.UpdateErasure},
@@ -53,6 +51,10 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		}, wire.UpdateData},
 		"earlier rules and other dropout": {func(s *setup) {
 			s.old.ConfirmsProgress = false
+			s.old.Spec.Dropout += 0.1
+		}, wire.UpdateRules},
+		"same data and other dropout": {func(s *setup) {
+			s.old.Dataset = log.dataset
 			s.old.Spec.Dropout += 0.1
 		}, ""},
 	} {
@@ -77,100 +79,25 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 	}
 }
 
-func TestFindChangedSettings_IgnoresTheNewDefaultOfTheTrainingLength(t *testing.T) {
+func TestHasNewRules_IgnoresTheRulesOfAnotherKind(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct {
-		production, candidate string
-		want                  []string
-	}{
-		{production: jobfile.LengthAdaptive, candidate: jobfile.LengthScaled},
-		{production: jobfile.LengthScaled, candidate: jobfile.LengthAdaptive},
-		{production: jobfile.LengthAuto, candidate: jobfile.LengthScaled, want: []string{"train.length"}},
-		{production: jobfile.LengthAdaptive, candidate: jobfile.LengthFixed, want: []string{"train.length"}},
-	} {
-		c := &comparison{data: &train.Corpus{Set: &lake.ShardSet{}}}
-		c.s.Train = jobfile.TrainSpec{Schedule: jobfile.Falling, Length: tc.candidate}
-		manifest := wire.ModelManifest{Train: jobfile.TrainSpec{Schedule: jobfile.Falling, Length: tc.production}}
-		got, err := c.findChangedSettings(t.Context(), manifest)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.Equal(got, tc.want) {
-			t.Errorf("from %s to %s: changed settings = %q, want %q", tc.production, tc.candidate, got, tc.want)
-		}
-	}
-}
-
-func TestFindChangedSettings_IgnoresDKTDefaultsOfAnotherLogSize(t *testing.T) {
-	t.Parallel()
-	settings := func(scaling string, batch int, rate float64, patience int) jobfile.TrainSpec {
-		return jobfile.TrainSpec{BatchScaling: scaling, Batch: batch, LR: rate, Patience: patience}
-	}
-	const large, auto = jobfile.BatchScalingLarge, jobfile.BatchScalingAuto
-	open := settings(large, 0, 0, jobfile.PatienceBySize)
+	dkt := checkpoint.Model{CarriesStates: true}
+	earlierReKT := checkpoint.Model{Shape: kernels.Shape{Architecture: "rekt"}}
+	rekt := checkpoint.Model{Shape: earlierReKT.Shape, CarriesStates: true, CorrectsStudents: true}
+	withTarget := rekt
+	withTarget.Mastered = &wire.MasteryPromise{Right: 0.8}
 	for name, tc := range map[string]struct {
-		production, candidate jobfile.TrainSpec
-		want                  []string
+		production, candidate checkpoint.Model
+		want                  bool
 	}{
-		"a small log":            {production: settings(large, 64, 0.001, 10), candidate: open},
-		"a large log":            {production: settings(large, 256, 0.004, 3), candidate: open},
-		"few long sequences":     {production: settings(large, 64, 0.001, 3), candidate: open},
-		"an earlier release":     {production: settings("", 64, 0.001, 10), candidate: open},
-		"a rate that is removed": {production: settings(auto, 64, 0.02, 10), candidate: open, want: []string{"train.lr"}},
-		"an upgrade to the early default": {
-			production: settings(large, 64, 0.001, 10), candidate: settings(jobfile.BatchScalingEarly, 0, 0, jobfile.PatienceBySize),
-		},
-		"a rate that is edited": {
-			production: settings(auto, 64, 0.02, 3), candidate: settings(auto, 64, 0.01, jobfile.PatienceBySize), want: []string{"train.lr"},
-		},
-		"a patience that is added": {
-			production: settings(large, 256, 0.004, 3), candidate: settings(large, 0, 0, 10), want: []string{"train.patience"},
-		},
+		"same rules":              {production: rekt, candidate: rekt},
+		"a new release's rules":   {production: earlierReKT, candidate: rekt, want: true},
+		"another kind":            {production: rekt, candidate: dkt},
+		"another kind and target": {production: dkt, candidate: withTarget, want: true},
 	} {
-		c := &comparison{data: &train.Corpus{Set: &lake.ShardSet{}}}
-		c.s.Train = tc.candidate
-		got, err := c.findChangedSettings(t.Context(), wire.ModelManifest{Train: tc.production})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !slices.Equal(got, tc.want) {
-			t.Errorf("%s: changed settings = %q, want %q", name, got, tc.want)
-		}
-	}
-}
-
-func TestEvaluate_NamesTheSettingsThatSwitchOffAcceptNewer(t *testing.T) {
-	t.Parallel()
-	r := newRound(t, 1, traintest.NewStudents(80))
-	inputs := map[string]string{"production": r.trial(1), "weights": r.trial(2)}
-	env := r.env(0)
-	env.Shards = newMaskedLog(r, "key", allStudents, func(n int) (int, int) { return 0, n })
-	set := traintest.Settings()
-	old := wire.ModelManifest{
-		Dataset: wire.ErasedFile, Window: set.Window, Split: set.Split, Spec: set.Model, Train: set.Train, MultiSkill: lake.First,
-	}
-	old.Split.TrainWindow = 1
-	for name, c := range map[string]struct {
-		acceptsNewer bool
-		want         []string
-	}{
-		"accept_newer":    {acceptsNewer: true, want: []string{"split.train_window", "data.multi_skill"}},
-		"without the key": {},
-	} {
-		a := r.evaluation(inputs)
-		a.Production = &wire.Lineage{Manifest: r.put(old)}
-		var settings wire.EvaluateSettings
-		err := json.Unmarshal(a.Stage.Settings, &settings)
-		if err != nil {
-			t.Fatal(err)
-		}
-		settings.Gates.AcceptNewer = c.acceptsNewer
-		a.Stage.Settings, err = json.Marshal(settings)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := r.runStage(env, stagekind.Evaluate, a).Evaluation.ChangedSettings; !slices.Equal(got, c.want) {
-			t.Errorf("%s: got the changed settings %q, want %q", name, got, c.want)
+		c := &comparison{rules: servingRulesOf(tc.candidate), production: &production{Model: tc.production}}
+		if got := c.hasNewRules(wire.ModelManifest{ConfirmsProgress: true}); got != tc.want {
+			t.Errorf("%s: has new rules = %t, want %t", name, got, tc.want)
 		}
 	}
 }

@@ -72,7 +72,7 @@ gates:                                 # default thresholds on the test answers;
   auc: 0.75
   accuracy: 0.70
   improvement: 0.0001                  # minimum AUC gain over production; the default accepts any significant gain
-  accept_newer: true                   # the same job on newer data needs no gain, and is promoted unless it is worse
+  accept_newer: true                   # a run on newer data needs no gain, and is promoted unless it is worse
   # logistic: true                     # reject a model that is worse than a logistic regression
   # fold_spread: 0.05                  # maximum AUC spread between folds; requires cross_validate
   quality: true                        # require the data quality checks to pass
