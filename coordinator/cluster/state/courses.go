@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
 
-// CourseOf returns the course of a model's deployed version, or else of its production version, or else of its newest version.
-// hasVersion is false if the model has no versions except external ones.
-func (v *View) CourseOf(model string) (course string, hasVersion bool) {
+// ServingVersion finds a model's deployed version, or else its production version.
+func (v *View) ServingVersion(model string) (*wire.ModelVersion, bool) {
 	var number int
 	if m, ok := v.Model(nil, model); ok {
 		number = m.Production
@@ -17,7 +17,13 @@ func (v *View) CourseOf(model string) (course string, hasVersion bool) {
 	if d, ok := v.Deployment(nil, model); ok {
 		number = cmp.Or(d.Base(), d.Next, number)
 	}
-	if version, ok := v.Version(nil, model, number); ok {
+	return v.Version(nil, model, number)
+}
+
+// CourseOf returns the course of a model's ServingVersion, or else of its newest version. hasVersion is false if the model has
+// no versions except external ones.
+func (v *View) CourseOf(model string) (course string, hasVersion bool) {
+	if version, ok := v.ServingVersion(model); ok {
 		return version.Course, true
 	}
 	for _, version := range slices.Backward(v.Versions(nil, model)) {

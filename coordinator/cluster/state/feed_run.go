@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 
 	"cohort/coordinator/cluster/feedrule"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // feedingRun is a pipeline's run whose dataset could become the current dataset of a model.
@@ -101,7 +103,28 @@ func (t *tx) idColumnsOf(version *wire.ModelVersion) string {
 	if !t.hasFeeds() || j == nil || version.Starter {
 		return ""
 	}
-	return t.view().factsOf(j).IDColumns
+	v := t.view()
+	if t.level() < featurelevel.ScheduledHistories || j.Schedule != "" {
+		return v.factsOf(j).IDColumns
+	}
+	if old, ok := v.retrainedVersion(j, version.Model); ok {
+		return old.IDColumns
+	}
+	if f, ok := v.Feed(nil, version.Model); ok && v.hasScheduledFeed(f) {
+		return "" // the schedule decides the IDs that applications send, whatever this job's columns are called
+	}
+	return v.factsOf(j).IDColumns
+}
+
+// retrainedVersion finds the version that a job retrains after an erasure.
+func (v *View) retrainedVersion(j *wire.Job, model string) (*wire.ModelVersion, bool) {
+	for _, s := range v.Stages(nil, j.ID) {
+		var set wire.PromoteSettings
+		if s.Kind == stagekind.Promote && json.Unmarshal(s.Settings, &set) == nil && set.Replaces != 0 {
+			return v.Version(nil, model, set.Replaces)
+		}
+	}
+	return nil, false
 }
 
 // uploadOf returns the hash of an extract stage's upload, or of the dataset that stands in for an erased upload. It returns

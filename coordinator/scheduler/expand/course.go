@@ -16,6 +16,26 @@ func courseSettings(spec jobfile.Spec) wire.CourseSettings {
 	return wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory && spec.Course != ""}
 }
 
+// withModelCourse gives a job without a course and without a schedule the course of its model, so that a release of its version hides
+// no attempt. The model's schedule decides that course, or else its serving version.
+func withModelCourse(spec jobfile.Spec, run Run) jobfile.Spec {
+	model := spec.Register.Model
+	if run.State == nil || run.Reproduces || model == "" || spec.Course != "" || spec.Schedule.Cron != "" {
+		return spec
+	}
+	var course wire.CourseSettings
+	if owners := SchedulesOf(run.State, model); len(owners) > 0 {
+		course = courseSettings(owners[max(indexOfName(owners, spec.Name), 0)])
+	} else if version, ok := run.State.ServingVersion(model); ok {
+		course = version.CourseSettings
+	}
+	if course.Course != "" {
+		spec.Course = course.Course
+		spec.KeepHistory = course.KeepHistory
+	}
+	return spec
+}
+
 // JoinsSharedLog reports whether a job would deploy a new model without a course, and does not say that this is intended.
 func JoinsSharedLog(v *state.View, spec jobfile.Spec) bool {
 	if !deploysWithoutCourse(spec) || spec.KeepHistory {

@@ -101,3 +101,49 @@ func TestKeepHistory_ChangesNoStageWithoutACourse(t *testing.T) {
 		t.Errorf("stages differ (-want +got):\n%s", diff)
 	}
 }
+
+func TestSubmit_KeepsTheCourseOfTheModel(t *testing.T) {
+	const keptLatin = "course: latin\nkeep_history: true\n"
+	latin := wire.CourseSettings{Course: "latin", KeepHistory: true}
+	greek := wire.CourseSettings{Course: "greek"}
+	for name, c := range map[string]struct {
+		schedule, keys         string
+		unpromoted, reproduces bool
+		want                   wire.CourseSettings
+	}{
+		"the serving version":           {want: greek},
+		"the model's keep_history":      {keys: "keep_history: true\n", want: greek},
+		"the schedule":                  {schedule: yearly + keptLatin, want: latin},
+		"a schedule without a course":   {schedule: yearly},
+		"its own course":                {schedule: yearly + keptLatin, keys: "course: music\n", want: wire.CourseSettings{Course: "music"}},
+		"a schedule's file":             {schedule: yearly + keptLatin, keys: yearly},
+		"a reproduction":                {reproduces: true},
+		"a version that does not serve": {unpromoted: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := schedulertest.NewTraffic(t, 0)
+			h.Course = greek
+			h.Version(1)
+			if !c.unpromoted {
+				h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 1, Stage: wire.Production})
+			}
+			if c.schedule != "" {
+				s := mustExpand(t, modelFile(schedulertest.Rasch, c.schedule), expand.Run{})
+				stored := wire.Schedule{Name: s.Spec.Name, Kind: "pipeline", Spec: s.Text, When: s.Spec.Schedule.Filled(), Next: 1}
+				h.Must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: stored})
+			}
+			complete := mustExpand(t, modelFile(schedulertest.Rasch, c.keys), expand.Run{}).Text // only the course can change this file
+			s := mustExpand(t, complete, expand.Run{State: h.Store.Read(), Reproduces: c.reproduces})
+			stored, err := jobfile.ParseStored("job file", s.Text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := (wire.CourseSettings{Course: stored.Course, KeepHistory: stored.KeepHistory}); got != c.want {
+				t.Errorf("the stored file has %+v, want %+v", got, c.want)
+			}
+			if diff := cmp.Diff(mustExpand(t, s.Text, expand.Run{}).Stages, s.Stages); diff != "" {
+				t.Errorf("the stages differ from those of the stored file (-want +got):\n%s", diff)
+			}
+		})
+	}
+}

@@ -31,7 +31,8 @@ type Traffic struct {
 	Public wire.SigningKey
 	Live   map[int]wire.LiveStats
 	Health rollout.Health
-	Stuck  map[int]bool // versions whose replicas never become ready
+	Stuck  map[int]bool        // versions whose replicas never become ready
+	Course wire.CourseSettings // of the versions that Register creates
 	seen   string
 	Story  []string
 }
@@ -70,7 +71,7 @@ func (h *Traffic) Worse(n int, auc float64) {
 func (h *Traffic) Register(model, job, weights string, auc float64) {
 	h.T.Helper()
 	evaluate, _ := json.Marshal(wire.EvaluateSettings{Name: model, Gates: jobfile.DefaultGates()})
-	register, _ := json.Marshal(wire.RegisterSettings{Name: model, Evaluation: "evaluate"})
+	register, _ := json.Marshal(wire.RegisterSettings{Name: model, Evaluation: "evaluate", CourseSettings: h.Course})
 	h.Submit(job, 0,
 		wire.Stage{
 			Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: evaluate,
