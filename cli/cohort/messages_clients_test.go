@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/scheduler/scheduleowner"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/phrase"
 )
@@ -27,6 +28,7 @@ func TestLint_ClientsMatchOnlyMessagesThatTheServerSends(t *testing.T) {
 		phrase.WrongKeys.Format(3, "algebra"),
 		phrase.JobFailed.Format("nightly-4"),
 		phrase.StageFailed.Format("register", "version 2 of model algebra "+phrase.FailedGates.Format("auc")),
+		scheduleowner.Advice,
 		string(wire.RolledBack), // a status
 	}
 	notMessages := []string{

@@ -11,6 +11,9 @@ import (
 	"cohort/dataplane/lake"
 )
 
+// Advice ends a refusal. The Python client replaces its flags with its own arguments.
+const Advice = "to try this file once, pass --set schedule=null; to replace the schedule, pass --release"
+
 // Edit is a request to store a schedule.
 type Edit struct {
 	User    string
@@ -36,7 +39,6 @@ func Choose(ctx context.Context, uploads lake.Blobs, level int, stored *wire.Sch
 	case stored.Owner == "" || edit.Release:
 		return edit.User, nil
 	}
-	const format = "%s last changed schedule %s, and this file differs from it (%s): " +
-		"to try this file once, pass --set schedule=null; to replace the schedule, pass --release"
+	const format = "%s last changed schedule %s, and this file differs from it (%s): " + Advice
 	return "", &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(format, stored.Owner, stored.Name, summarizeChanges(changes))}
 }
