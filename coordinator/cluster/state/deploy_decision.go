@@ -109,7 +109,7 @@ func (t *tx) recordStop(before *wire.Deployment, version int, reason string) {
 			d.DecidedIndex = t.index
 		})
 	case version == before.Next && before.Returning == "":
-		t.recordRollback(d.Model, version, reason)
+		t.recordCancelledRollout(d.Model, version, reason, false)
 		t.refreshSafeRollbackTarget(d.Model)
 		t.appendTrafficChange(d.Model, wire.Route{Version: version}, reason, "")
 	}

@@ -30,7 +30,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 // applyTraffic makes the changes of a traffic move, except for its promotion.
 func (t *tx) applyTraffic(m trafficMove, c wire.MoveTraffic) {
 	if m.abandoned {
-		t.recordRollback(c.Model, m.from.Next, rollbackReason(c))
+		t.recordCancelledRollout(c.Model, m.from.Next, rollbackReason(c), c.Auto)
 		t.dropVersion(m.from, m.from.Next, wire.RolledBack, rollbackReason(c))
 		t.refreshSafeRollbackTarget(c.Model)
 		return

@@ -136,3 +136,18 @@ func TestRollback_OfARolloutReturnsToARolledBackServingVersion(t *testing.T) {
 		t.Errorf("routes (-want +got):\n%s", diff)
 	}
 }
+
+func TestRollback_KeepsItsTargetAfterATrialOfThatVersion(t *testing.T) {
+	for _, isAutomatic := range []bool{false, true} {
+		l := secondVersionReady(t, featurelevel.SafeRollbacks)
+		l.route(all(2))
+		l.start(1)
+		l.route(split(2, 90, 1))
+		l.rollBack(isAutomatic)
+		m, _ := l.s.Read().Model(nil, rasch)
+		if m.IsRolledBack(1) != isAutomatic || (m.Previous == 1) == isAutomatic {
+			t.Errorf("automatic = %t: rollbacks = %+v and previous = %d, want version 1 skipped only after an automatic rollback",
+				isAutomatic, m.Rollbacks, m.Previous)
+		}
+	}
+}
