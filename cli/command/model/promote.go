@@ -82,7 +82,7 @@ func (p *program) modelRollbackCommand() *cli.Command {
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. Gates are not
 checked again. If the serving version is rolled back, any rollout is cancelled and the traffic
 moves too, as with "cohort deploy rollback". If a version is rolled back during its own rollout,
-its traffic returns to the serving version.`
+its traffic returns to the serving version. The command waits until the traffic has moved.`
 	return c
 }
 
@@ -113,10 +113,10 @@ func (p *program) rollBackModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := p.awaitTraffic(c, api, q); err != nil {
+	if err := p.ModelChanged(out, "%s is in production", modelref.RefOf(&v.ModelVersion)); err != nil {
 		return err
 	}
-	if err := p.ModelChanged(out, "%s is in production", modelref.RefOf(&v.ModelVersion)); err != nil {
+	if err := p.awaitTraffic(c, api, q); err != nil {
 		return err
 	}
 	p.warnIfNoTraffic(c, api, &v.ModelVersion)
