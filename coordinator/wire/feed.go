@@ -48,7 +48,7 @@ func (d *FedDataset) HasOnlyAttempts() bool { return d.IDColumns == "" }
 
 // Fits reports whether the dataset has the course and the IDs that a version expects.
 func (d *FedDataset) Fits(v *ModelVersion) bool {
-	return d.Course == v.Course && (v.IDColumns == "" || v.IDColumns == d.IDColumns)
+	return d.Course == v.Course && (v.IDColumns == "" || v.IDColumns == d.IDColumns || (v.FollowsSchedule && !d.Guest))
 }
 
 // Reading says when a pipeline's run has read its data. A retry keeps SubmitIndex, even if it becomes a new job.

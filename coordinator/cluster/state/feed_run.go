@@ -103,17 +103,21 @@ func (t *tx) idColumnsOf(version *wire.ModelVersion) string {
 	if !t.hasFeeds() || j == nil || version.Starter {
 		return ""
 	}
+	return t.view().factsOf(j).IDColumns
+}
+
+// followsSchedule returns the value of a version's FollowsSchedule.
+func (t *tx) followsSchedule(version *wire.ModelVersion) bool {
+	j := t.job(version.Job)
+	if t.level() < featurelevel.ScheduledHistories || j == nil || j.Schedule != "" {
+		return false
+	}
 	v := t.view()
-	if t.level() < featurelevel.ScheduledHistories || j.Schedule != "" {
-		return v.factsOf(j).IDColumns
-	}
 	if old, ok := v.retrainedVersion(j, version.Model); ok {
-		return old.IDColumns
+		return old.FollowsSchedule
 	}
-	if f, ok := v.Feed(nil, version.Model); ok && v.hasScheduledFeed(f) {
-		return "" // the schedule decides the IDs that applications send, whatever this job's columns are called
-	}
-	return v.factsOf(j).IDColumns
+	f, ok := v.Feed(nil, version.Model)
+	return ok && v.hasScheduledFeed(f)
 }
 
 // retrainedVersion finds the version that a job retrains after an erasure.

@@ -48,8 +48,11 @@ func TestRegister_LetsOtherJobsOfAScheduledModelAcceptAnyColumns(t *testing.T) {
 			if !ok {
 				t.Fatal("the job has registered no version")
 			}
-			if got := version.IDColumns == ""; got != c.wantsAny {
-				t.Errorf("ID columns = %q, want any columns: %t", version.IDColumns, c.wantsAny)
+			if got := (&wire.FedDataset{IDColumns: "other"}).Fits(version); got != c.wantsAny {
+				t.Errorf("the schedule's dataset with other columns fits: %t, want %t", got, c.wantsAny)
+			}
+			if (&wire.FedDataset{IDColumns: "other", Guest: true}).Fits(version) {
+				t.Error("another experiment's dataset with other columns fits, want it refused")
 			}
 		})
 	}

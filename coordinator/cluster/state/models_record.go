@@ -134,6 +134,7 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	if existing == nil {
 		v.CourseSettings = settings.CourseSettings
 		v.IDColumns = t.idColumnsOf(&v)
+		v.FollowsSchedule = t.followsSchedule(&v)
 		return t.addTrainedVersion(v), nil
 	}
 	t.noteReevaluation(existing, &v)
