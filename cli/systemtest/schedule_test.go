@@ -82,7 +82,10 @@ func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 		t.Errorf("the backfill: %+v", b)
 	}
 	o = run("", "schedule", "show", "nightly")
-	for _, part := range []string{"nightly  " + dailyAt(4) + "  UTC\n", "catchup last, overlap skip, owner ann\n", "trigger  nightly-t2", "nightly-b1  done", "2026-01-01 00:00 UTC to 2026-01-08 00:00 UTC  7     0"} {
+	for _, part := range []string{
+		"nightly  " + dailyAt(4) + "  UTC\n", "catchup last, overlap skip, owner ann\n", "trigger  nightly-t2", "nightly-b1  done",
+		"2026-01-01 00:00 UTC to 2026-01-08 00:00 UTC  7     0",
+	} {
 		if !strings.Contains(o.out, part) {
 			t.Errorf("show does not say %q:\n%s", part, o.out)
 		}
