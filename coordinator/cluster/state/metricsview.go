@@ -45,10 +45,11 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 	}
 	var settings wire.TrialSettings // also decodes a train stage, because TrialSettings embeds the training settings
 	if json.Unmarshal(s.Settings, &settings) == nil {
+		train := v.tunedTraining(w, s, settings.TrainSettings)
 		m.Fold = settings.Split.Fold
-		m.Planned = settings.Train.MaxEpochs()
-		m.Length = settings.Train.Length
-		if settings.Train.ChoosesLength() {
+		m.Planned = train.MaxEpochs()
+		m.Length = train.Length
+		if train.ChoosesLength() {
 			m.Length = jobfile.LengthAuto
 		}
 	}
@@ -60,6 +61,24 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 		m.Best = best.Epoch
 	}
 	return m
+}
+
+// tunedTraining returns a stage's training settings with the values of the winning trial, once the stage's search has ended.
+func (v *View) tunedTraining(w *Watch, s *wire.Stage, settings wire.TrainSettings) jobfile.TrainSpec {
+	name, _, isTuned := strings.Cut(s.Inputs["best"], "/")
+	if !isTuned {
+		return settings.Train
+	}
+	study, ok := v.Stage(w, s.Job, name)
+	if !ok {
+		return settings.Train
+	}
+	if result := wire.DecodeResult(study.Result).Tune; result != nil {
+		if tuned, err := settings.Overlay(result.Best); err == nil {
+			return tuned.Train
+		}
+	}
+	return settings.Train
 }
 
 // Epochs returns the epochs of a training stage. If the stage reused a result, it returns the original stage's epochs.
