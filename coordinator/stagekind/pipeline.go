@@ -64,7 +64,7 @@ var (
 	_ = defineKind(Validate, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups, featurelevel.ChangingCourses, featurelevel.SharedItems,
-			featurelevel.UnusableRows, featurelevel.CutExports,
+			featurelevel.UnusableRows, featurelevel.CutExports, featurelevel.RestoredAnswers,
 		},
 		Reusable: true,
 		Inputs:   contents{"extraction": ContentExtraction, "accepted": ContentDataset, "reference": ContentProfile},

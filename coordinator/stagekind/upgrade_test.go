@@ -13,7 +13,7 @@ func TestVersionAt_RisesWhereOldWorkersLackRules(t *testing.T) {
 	for kind, level := range map[stagekind.Kind]int{
 		stagekind.Exec:     featurelevel.ExecResources,
 		stagekind.Extract:  featurelevel.FullExports,
-		stagekind.Validate: featurelevel.UnusableRows,
+		stagekind.Validate: featurelevel.RestoredAnswers,
 		stagekind.Evaluate: featurelevel.IgnoredSettings,
 		stagekind.Promote:  featurelevel.OrderedReleases,
 		stagekind.Test:     featurelevel.ScriptModels,

@@ -1,6 +1,7 @@
 package quality
 
 import (
+	"cmp"
 	"slices"
 
 	"cohort/dataplane"
@@ -37,11 +38,14 @@ func newComparer(s *summary, in PartInput) *comparer {
 	return &comparer{summary: s, limits: s.baseline.limits, stride: uint64(in.BaselineEvents/maxRepeated + 1)}
 }
 
-func (c *comparer) addStudent(accepted []dataplane.Event, s *checkedStudent) {
+func (c *comparer) addStudent(accepted []dataplane.Event, s *checkedStudent, wasExcluded func(*dataplane.Event) bool) {
 	c.assume(accepted)
 	c.assume(s.events)
-	c.baseline.addStudent(&c.accepted, accepted, &c.skills)
 	c.findKept(s)
+	if wasExcluded != nil {
+		accepted = c.withRestored(accepted, s, wasExcluded)
+	}
+	c.baseline.addStudent(&c.accepted, accepted, &c.skills)
 	c.matchRepeated(s)
 	if c.copies.isCounted {
 		c.countCopies(s)
@@ -74,6 +78,21 @@ func (c *comparer) findKept(s *checkedStudent) {
 			c.kept = append(c.kept, keptEvent{index: k, item: item, key: answerKey(student, e.Time, item), isNew: true})
 		}
 	}
+}
+
+// withRestored returns the student's accepted events and the restored events, in order of time. It omits quarantined events, which
+// no run would have accepted.
+func (c *comparer) withRestored(accepted []dataplane.Event, s *checkedStudent, wasExcluded func(*dataplane.Event) bool) []dataplane.Event {
+	all := slices.Clip(accepted)
+	for _, kept := range c.kept {
+		if e := &s.events[kept.index]; wasExcluded(e) {
+			all = append(all, *e)
+		}
+	}
+	if len(all) > len(accepted) {
+		slices.SortStableFunc(all, func(a, b dataplane.Event) int { return cmp.Compare(a.Time, b.Time) })
+	}
+	return all
 }
 
 // matchRepeated looks for a sample of the student's accepted answers in the new dataset.

@@ -30,6 +30,10 @@ type Facts struct {
 
 // A PartCheck checks the students of one part of a dataset, for Check.Merge. It is not safe for concurrent use.
 type PartCheck struct {
+	// WasExcluded reports whether the last accepted dataset lacks an event because its run has excluded the event. Such a restored
+	// event counts as accepted. WasExcluded is nil if that run had no exclusions.
+	WasExcluded func(*dataplane.Event) bool
+
 	summary
 	limits     limits
 	quarantine *quarantine
@@ -75,7 +79,7 @@ func (p *PartCheck) AddStudent(accepted, events []dataplane.Event) error {
 		p.countStudent(&s)
 	}
 	if p.comparer != nil {
-		p.comparer.addStudent(accepted, &s)
+		p.comparer.addStudent(accepted, &s, p.WasExcluded)
 	}
 	return nil
 }

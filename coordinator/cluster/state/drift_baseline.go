@@ -27,6 +27,9 @@ func (t *tx) acceptDrift(c wire.AcceptDrift) (string, *wire.Error) {
 	s := *failed
 	s.Inputs = maps.Clone(s.Inputs)
 	maps.DeleteFunc(s.Inputs, func(_, value string) bool { return isMarked(value) })
+	if t.level() >= featurelevel.RestoredAnswers {
+		s.Fresh = true // a cached result, such as that of the pipeline's first run, would not become the baseline
+	}
 	t.put(tableStages, &s)
 	return t.retryJob(wire.RetryJob{Job: c.Job, CheckIndex: c.CheckIndex})
 }
@@ -48,6 +51,23 @@ func (t *tx) keepsBaseline(s *wire.Stage) bool {
 func checksDrift(validate *wire.Stage) bool {
 	var set wire.ValidateSettings
 	return json.Unmarshal(validate.Settings, &set) == nil && set.Spec.Drift
+}
+
+// baselineExclusions returns the value of wire.Assignment.BaselineExclusions. It searches by dataset, because a repeated validation
+// compares with the dataset before the latest result.
+func (v *View) baselineExclusions(s *wire.Stage) map[string]int64 {
+	accepted := s.Resolved[acceptedInput]
+	if s.Kind != stagekind.Validate || accepted == "" || s.CodeLevel() < featurelevel.RestoredAnswers {
+		return nil
+	}
+	for _, earlier := range v.DatasetStages(nil, accepted) {
+		var set wire.ValidateSettings
+		hasWritten := earlier.Kind == stagekind.Validate && earlier.Outputs["dataset"] == accepted
+		if hasWritten && json.Unmarshal(earlier.Settings, &set) == nil {
+			return set.Exclude
+		}
+	}
+	return nil
 }
 
 // repeatsExport returns the value of wire.Assignment.RepeatsExport. Another source, such as a sample, may have any size.

@@ -110,3 +110,71 @@ func TestValidate_ComparesTheSizeOfTheSameFullExportOnly(t *testing.T) {
 		})
 	}
 }
+
+// submitValidation submits a job whose validate stage compares with the last accepted dataset. version is the stage's version.
+func (l *log) submitValidation(job string, version int, set wire.ValidateSettings) {
+	l.t.Helper()
+	validate := wire.Stage{Name: "validate", Kind: stagekind.Validate, Run: jobfile.Batch, Tasks: 1, Line: "validate/p", Version: version}
+	validate.Inputs = map[string]string{"accepted": "^dataset"}
+	validate.Settings = settingsOf(l.t, set)
+	validate.Fresh = job == "fresh"
+	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: job, Name: "p"}, Stages: []wire.Stage{validate}})
+}
+
+func datasetResult(name string) wire.TaskResult {
+	return wire.TaskResult{Outputs: map[string]string{"dataset": hashOf(name)}}
+}
+
+func TestValidate_GetsTheExclusionsOfTheDatasetThatItComparesWith(t *testing.T) {
+	current := stagekind.VersionAt(stagekind.Validate, featurelevel.RestoredAnswers)
+	for name, c := range map[string]struct {
+		version          int
+		hasRestored      bool // an earlier run has already restored the answers
+		job              string
+		settings         wire.ValidateSettings
+		wantExcludedTime int64
+	}{
+		"first run after the undo":    {version: current, job: "j", wantExcludedTime: 7},
+		"that run is repeated":        {version: current, hasRestored: true, job: "fresh", wantExcludedTime: 7},
+		"a later run with other data": {version: current, hasRestored: true, job: "j", settings: wire.ValidateSettings{To: 9}},
+		"a job from before level 31":  {version: current - 1, job: "j"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLogAt(t, featurelevel.RestoredAnswers)
+			l.node("a", "s-a", 1)
+			l.submitValidation("excluding", current-1, wire.ValidateSettings{Exclude: map[string]int64{"q17": 7}})
+			l.report("excluding", "validate", datasetResult("without q17"))
+			if c.hasRestored {
+				l.submitValidation("restoring", current, wire.ValidateSettings{})
+				l.report("restoring", "validate", datasetResult("all"))
+			}
+			l.submitValidation(c.job, c.version, c.settings)
+			l.place(false, on(c.job+"/validate/0", "a"))
+			if got := l.s.Read().Assignments(nil, "a", "s-a")[0].BaselineExclusions["q17"]; got != c.wantExcludedTime {
+				t.Errorf("the baseline excludes q17 until %d, want %d", got, c.wantExcludedTime)
+			}
+		})
+	}
+}
+
+func TestAcceptDrift_MovesTheBaselineToDataThatWasValidatedBefore(t *testing.T) {
+	for level, want := range map[int]string{featurelevel.RestoredAnswers - 1: "second", featurelevel.RestoredAnswers: "first"} {
+		l := newLogAt(t, level)
+		l.node("a", "s-a", 1)
+		for _, name := range []string{"first", "second"} {
+			l.submitValidation(name, 1, wire.ValidateSettings{Name: name})
+			l.report(name, "validate", datasetResult(name))
+		}
+		l.submitValidation("back", 1, wire.ValidateSettings{Name: "first"})
+		l.report("back", "validate", wire.TaskResult{Error: "drift", Cause: wire.CauseGate})
+		l.must(wire.CmdAcceptDrift, wire.AcceptDrift{Job: "back", CheckIndex: l.job("back").ModifyIndex})
+		if l.job("back").Status != wire.Done {
+			l.report("back", "validate", datasetResult("first"))
+		}
+
+		l.submitValidation("j", 1, wire.ValidateSettings{Name: "next"})
+		if got := l.stage("validate").Resolved["accepted"]; got != hashOf(want) {
+			t.Errorf("level %d: the baseline is %s, want the %s dataset", level, got, want)
+		}
+	}
+}

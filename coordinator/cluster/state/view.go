@@ -233,6 +233,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	a.Production = v.productionLineage(s)
 	a.LossCheck = v.lossCheckOf(s, "")
 	a.Previous = v.previousExtraction(s)
+	a.BaselineExclusions = v.baselineExclusions(s)
 	a.RepeatsExport = v.repeatsExport(s)
 	a.Stored = v.legacyStoredExtraction(s)
 	if level := v.Level(); level >= featurelevel.Safeguards {
