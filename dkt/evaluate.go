@@ -187,6 +187,11 @@ func (e *evaluator) gatherLogits(ctx context.Context, z []float32, c reduceCall)
 	return nil
 }
 
+// GatherLogits fills in the logits that other members have computed, which must be 0 in z. epoch and step label the reduction.
+func GatherLogits(ctx context.Context, z []float32, r Reducer, epoch, step uint32) error {
+	return new(evaluator).gatherLogits(ctx, z, reduceCall{r, epoch, step})
+}
+
 // Alone is the Reducer of a round with a single member.
 type Alone struct{}
 

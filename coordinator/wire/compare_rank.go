@@ -40,7 +40,7 @@ func (r *ComparedRun) finishedRank() int {
 	return 0
 }
 
-// validAUC returns the validation AUC of the best epoch, or -1 if there is none.
+// validAUC returns the validation AUC of the run's model, or -1 if there is none.
 func (r *ComparedRun) validAUC() float64 {
 	if r.Best == nil {
 		return -1

@@ -3,10 +3,12 @@ package train
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"cohort/dataplane/table/value"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
+	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/kernels/vector"
@@ -14,7 +16,7 @@ import (
 
 // sumItemErrors returns each item's summed prediction errors, from which its correction is computed. It uses the best
 // weights' predictions on the training and validation data. Each member predicts a part of the sequences. It returns
-// nil if the model does not read items.
+// nil if the model does not read items. It also sets j.correctedValid, if j.correctsValidation is true.
 func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
 	c := j.data
 	if c.ItemNames == nil {
@@ -25,29 +27,75 @@ func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Membe
 		return nil, err
 	}
 	_, ownTrain := consecutivePart(c.Parts[sequence.Train], member)
-	earlierValid, ownValid := consecutivePart(c.Parts[sequence.Valid], member)
 	served := j.servingRules().ServedWeights(st.Best)
+	if err := j.predictChunks(ctx, served, ownTrain, sums.add); err != nil {
+		return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
+	}
+	earlierValid, ownValid := consecutivePart(c.Parts[sequence.Valid], member)
+	logits := make([]float32, c.Parts[sequence.Valid].Answers())
+	ownLogits := logits[earlierValid.Answers():][:ownValid.Answers()]
 
 	// The validation logits cannot be reused if the best epoch was validated before this task joined or resumed, or with
 	// other embeddings for untrained skills.
-	canReuseLogits := j.validation.Weights == st.BestHash && served == st.Best
-	toPredict := []*sequence.Set{ownTrain}
-	if canReuseLogits {
-		// The logits cover the whole validation part, so skip the answers of the lower ranks.
-		sums.add(ownValid, j.validation.Logits[earlierValid.Answers():])
+	if j.validation.Weights == st.BestHash && served == st.Best {
+		copy(ownLogits, j.validation.Logits[earlierValid.Answers():])
 	} else {
-		toPredict = append(toPredict, ownValid)
-	}
-	for _, set := range toPredict {
-		if err := sums.predict(ctx, j.engine, served, set, j.useThreads); err != nil {
-			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
+		rest := ownLogits
+		keep := func(_ *sequence.Set, z []float32) { rest = rest[copy(rest, z):] }
+		if err := j.predictChunks(ctx, served, ownValid, keep); err != nil {
+			return nil, fmt.Errorf("cannot compute predictions for the validation data: %w", err)
 		}
 	}
 
-	if err := sums.addOtherMembers(ctx, r); err != nil {
+	if j.correctsValidation {
+		if j.correctedValid, err = j.measureCorrected(ctx, sums, logits, r); err != nil {
+			return nil, err
+		}
+	}
+	sums.add(ownValid, ownLogits)
+	if err := sums.addOtherMembers(ctx, r, labelItemErrors); err != nil {
 		return nil, err
 	}
 	return sums.named(c.ItemNames, c.itemNumbers), nil
+}
+
+// measureCorrected returns the validation metrics with item corrections from the training answers only, because the model's own
+// corrections have also seen the validation answers. trained has this member's sums of the training answers. ownLogits has this
+// member's validation logits, and 0 for the other members' logits. Neither is modified.
+func (j *Job) measureCorrected(ctx context.Context, trained *itemErrorSums, ownLogits []float32, r dkt.Reducer) (metric.Binary, error) {
+	total := &itemErrorSums{byNumber: slices.Clone(trained.byNumber)}
+	if err := total.addOtherMembers(ctx, r, labelTrainedItemErrors); err != nil {
+		return metric.Binary{}, err
+	}
+	logits := slices.Clone(ownLogits)
+	if err := dkt.GatherLogits(ctx, logits, r, noEpoch, labelValidLogits); err != nil {
+		return metric.Binary{}, err
+	}
+	c := j.data
+	valid := c.Parts[sequence.Valid]
+	c.Corrections(checkpoint.Model{Questions: total.named(c.ItemNames, c.itemNumbers)}).Apply(valid, logits)
+	measured, err := metric.ComputeOn(j.useThreads(valid.Len()), logits, valid.Right())
+	if err != nil {
+		return metric.Binary{}, fmt.Errorf("cannot compute the validation metrics: %w", err)
+	}
+	return measured, nil
+}
+
+// predictChunks predicts a set with the weights p, and calls use with each chunk and its logits, while they are still in the
+// CPU cache.
+func (j *Job) predictChunks(ctx context.Context, p *kernels.Params, set *sequence.Set, use func(*sequence.Set, []float32)) error {
+	for chunk := range set.Chunks() {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		expanded := &sequence.Set{Seqs: chunk.SequencesOn(j.useThreads(chunk.Len()))}
+		logits, err := dkt.Predict(j.engine, p, expanded)
+		if err != nil {
+			return err
+		}
+		use(expanded, logits)
+	}
+	return nil
 }
 
 // consecutivePart divides sequences into consecutive parts, and returns the sequences before a member's part and the part
@@ -93,25 +141,6 @@ func (s *itemErrorSums) named(names []string, numbers []int32) (items []checkpoi
 	return items
 }
 
-// predict predicts a set with the weights p, and adds the predictions to the sums. It works in chunks, so that the logits
-// are still in the CPU cache when they are summed. useThreads is like dkt.Member.Threads.
-func (s *itemErrorSums) predict(
-	ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set, useThreads func(demand int) int,
-) error {
-	for chunk := range set.Chunks() {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		expanded := &sequence.Set{Seqs: chunk.SequencesOn(useThreads(chunk.Len()))}
-		logits, err := dkt.Predict(e, p, expanded)
-		if err != nil {
-			return err
-		}
-		s.add(expanded, logits)
-	}
-	return nil
-}
-
 // add adds the logits of the predicted answers of a set.
 func (s *itemErrorSums) add(set *sequence.Set, logits []float32) {
 	for _, seq := range set.All() {
@@ -136,12 +165,12 @@ func (s *itemErrorSums) add(set *sequence.Set, logits []float32) {
 }
 
 // addOtherMembers adds the sums of the other members.
-func (s *itemErrorSums) addOtherMembers(ctx context.Context, r dkt.Reducer) error {
+func (s *itemErrorSums) addOtherMembers(ctx context.Context, r dkt.Reducer, label uint32) error {
 	v := make([]int64, 0, 2*len(s.byNumber))
 	for _, q := range s.byNumber {
 		v = append(v, q.Excess, q.Variance)
 	}
-	if err := r.Reduce(ctx, noEpoch, labelItemErrors, v); err != nil {
+	if err := r.Reduce(ctx, noEpoch, label, v); err != nil {
 		return err
 	}
 	for k := range s.byNumber {

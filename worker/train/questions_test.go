@@ -12,6 +12,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
+	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/kernels/rekt"
@@ -128,6 +129,37 @@ func TestSumItemErrors_DividesWorkAmongMembers(t *testing.T) {
 	}
 	if d := cmp.Diff(want, got); d != "" || counted.predicted != 70 {
 		t.Errorf("predicted %d sequences, want 70; %s", counted.predicted, d)
+	}
+}
+
+func TestSumItemErrors_ValidatesWithCorrectionsFromTrainingAnswersOnly(t *testing.T) {
+	t.Parallel()
+	j, st := questionsJob(t, 60, 45)
+	wantSums, z := sumOneByOne(t, j, st.Best)
+	valid := j.data.Parts[sequence.Valid]
+	j.data.Parts[sequence.Valid] = valid.Slice(0, 0)
+	trained, _ := sumOneByOne(t, j, st.Best)
+	j.data.Parts[sequence.Valid] = valid
+	corrected := slices.Clone(z)
+	j.data.Corrections(checkpoint.Model{Questions: trained}).Apply(valid, corrected)
+	want, err := metric.Compute(corrected, valid.Right())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	j.correctsValidation = true
+	for name, validation := range map[string]dkt.Validation{"reused logits": {Weights: st.BestHash, Logits: z}, "new logits": {}} {
+		j.validation = validation
+		sums, err := j.sumItemErrors(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d := cmp.Diff(want, j.finalValidation(st)); d != "" {
+			t.Errorf("%s: validation metrics (-want +got):\n%s", name, d)
+		}
+		if d := cmp.Diff(wantSums, sums); d != "" {
+			t.Errorf("%s: the model's sums (-want +got):\n%s", name, d)
+		}
 	}
 }
 

@@ -1,12 +1,14 @@
 package train
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dkt/metric"
 	"cohort/worker/train/traintest"
 )
 
@@ -24,6 +26,7 @@ func TestTrain_ReKTIsDeterministicAcrossKernelsMembersAndRestarts(t *testing.T) 
 	if testing.Short() {
 		numbers = []int{3} // the restart below covers one and two members
 	}
+	var valid metric.Binary
 	for _, members := range numbers {
 		r := newRound(t, members, traintest.NewStudents(80))
 		r.students.WithItems(t, r.blobs)
@@ -31,7 +34,14 @@ func TestTrain_ReKTIsDeterministicAcrossKernelsMembersAndRestarts(t *testing.T) 
 		if err := errors.Join(errs...); err != nil {
 			t.Fatal(err)
 		}
+		valid = cmp.Or(valid, decode(t, results[0]).Valid)
+		if epoch := wire.BestEpoch(r.epochs); valid.LogLoss == epoch.ValidLoss {
+			t.Errorf("the validation loss is the best epoch's %v, want the loss with item corrections", epoch.ValidLoss)
+		}
 		for rank, result := range results {
+			if got := decode(t, result).Valid; got != valid {
+				t.Errorf("member %d of %d: validation metrics %+v, want %+v", rank, members, got, valid)
+			}
 			if got, f := decode(t, result).Weights, result.Outputs["weights"]; got != rektWeights || f != rektFile {
 				t.Errorf("member %d of %d: weights %s in %s, want %s in %s", rank, members, got, f, rektWeights, rektFile)
 			}
@@ -53,6 +63,9 @@ func TestTrain_ReKTIsDeterministicAcrossKernelsMembersAndRestarts(t *testing.T) 
 	}
 	if got := decode(t, results[0]).Weights; got != rektWeights {
 		t.Errorf("after a restart %s, want %s", got, rektWeights)
+	}
+	if got := decode(t, results[0]).Valid; got != valid {
+		t.Errorf("validation metrics after a restart %+v, want %+v", got, valid)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // measuredJob describes how a finished job was measured.
@@ -105,5 +106,37 @@ func TestChooseBest_RanksOnlyFinishedRunsOfOneGroup(t *testing.T) {
 	}
 	if diff := cmp.Diff([]int{1, 1, 2, 0}, groups); diff != "" {
 		t.Errorf("groups (-want +got):\n%s", diff)
+	}
+}
+
+func TestChooseBest_DoesNotRankCorrectedWithUncorrectedAUCs(t *testing.T) {
+	trainedAt := func(kind string, level int) sample {
+		train := &wire.Stage{Name: "train", Kind: stagekind.Train, Version: stagekind.VersionAt(stagekind.Train, level)}
+		var result wire.JobResult
+		result.Kind = kind
+		return sampleOf([]*wire.Stage{train}, map[string]any{}, result)
+	}
+	const level = featurelevel.CorrectedValidation
+	older := trainedAt(jobfile.ReKT, level-1)
+	newer := trainedAt(jobfile.ReKT, level)
+	for name, c := range map[string]struct {
+		samples []sample
+		want    string
+	}{
+		"before and after the upgrade": {[]sample{older, newer}, ""},
+		"both before":                  {[]sample{older, older}, "high"},
+		"both after":                   {[]sample{newer, newer}, "high"},
+		"an older dkt model":           {[]sample{trainedAt("", level-1), newer}, "high"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			compared := wire.Comparison{Runs: []wire.ComparedRun{
+				{ID: "low", Status: wire.Done, Best: &wire.EpochMetrics{ValidAUC: 0.6}},
+				{ID: "high", Status: wire.Done, Best: &wire.EpochMetrics{ValidAUC: 0.7}},
+			}}
+			chooseBest(&compared, c.samples)
+			if compared.BestRun != c.want {
+				t.Errorf("best run = %q (%s), want %q", compared.BestRun, compared.NoBestReason, c.want)
+			}
+		})
 	}
 }

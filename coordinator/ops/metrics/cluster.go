@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -140,9 +141,8 @@ func (s *scrape) addStored(j *wire.Job, reports map[string]wire.Progress) {
 			continue
 		}
 		last := t.Epochs[len(t.Epochs)-1]
-		stage, ok := s.v.Stage(nil, j.ID, t.Stage)
-		if best := wire.BestEpoch(t.Epochs); best != nil && ok && stage.Status == wire.Done {
-			last.ValidAUC = best.ValidAUC // as in a task's final report
+		if stage, ok := s.v.Stage(nil, j.ID, t.Stage); ok && stage.Status == wire.Done {
+			last.ValidAUC = cmp.Or(stage.ModelMetrics(t.Epochs), &last).ValidAUC // as in a task's final report
 		}
 		reports[t.Stage] = wire.Progress{Epoch: last.Epoch, Loss: last.Loss, ValidAUC: last.ValidAUC}
 	}

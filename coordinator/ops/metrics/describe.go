@@ -69,7 +69,7 @@ func describeTraining(gauge, counter func(name, help string, labels ...string)) 
 	job := []string{"job_name", "job_id", "stage"}
 	gauge("training_epoch", "Number of epochs started.", job...)
 	gauge("training_loss", "Training loss of the last completed epoch, or the running loss during the first epoch.", job...)
-	gauge("training_valid_auc", "Validation AUC after the last completed epoch, or the best epoch of a finished training run.", job...)
+	gauge("training_valid_auc", "Validation AUC after the last completed epoch, or of the finished model.", job...)
 	gauge("training_gradient_norm", "L2 norm of the gradient before clipping, at the end of the last epoch.", job...)
 	gauge("training_answers_per_second", "Throughput of a running training stage, in answers per second.", job...)
 	gauge("training_members", "Number of workers in the current training round.", job...)

@@ -93,7 +93,7 @@ func (c *cluster) source(leads bool) metrics.Source {
 func TestCollector_ExportsClusterMetricsOnLeader(t *testing.T) {
 	t.Parallel()
 	want := `
-# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or the best epoch of a finished training run.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or of the finished model.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.75
 # HELP cohort_training_epoch Number of epochs started.
@@ -157,7 +157,7 @@ cohort_training_epoch{job_id="weekly-2",job_name="weekly",stage="train"} 3
 # HELP cohort_training_loss Training loss of the last completed epoch, or the running loss during the first epoch.
 # TYPE cohort_training_loss gauge
 cohort_training_loss{job_id="weekly-2",job_name="weekly",stage="train"} 0.25
-# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or the best epoch of a finished training run.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or of the finished model.
 # TYPE cohort_training_valid_auc gauge
 cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.8
 `
@@ -258,19 +258,19 @@ func TestCollector_OmitsBenchmarksFromPipelines(t *testing.T) {
 	}
 }
 
-func TestCollector_ExportsBestAUCOfFinishedTrainingOnNewLeader(t *testing.T) {
+func TestCollector_ExportsAUCOfFinishedModelOnNewLeader(t *testing.T) {
 	t.Parallel()
 	c := busy(t)
 	k, _ := c.s.Read().Task(nil, "weekly-2/train/0")
 	epochs := []wire.EpochMetrics{{Epoch: 1, ValidAUC: 0.75}, {Epoch: 2, ValidAUC: 0.7}}
 	c.must(wire.CmdPutEpochs, wire.PutEpochs{Task: k.ID, Token: k.Token, Epochs: epochs})
 	for _, task := range c.s.Read().Tasks(nil, k.Job, k.Stage) {
-		c.must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token})
+		c.must(wire.CmdTaskResult, wire.TaskResult{Task: task.ID, Token: task.Token, Result: []byte(`{"valid": {"auc": 0.78}}`)})
 	}
 	want := `
-# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or the best epoch of a finished training run.
+# HELP cohort_training_valid_auc Validation AUC after the last completed epoch, or of the finished model.
 # TYPE cohort_training_valid_auc gauge
-cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.75
+cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.78
 `
 	leader := c.source(true)
 	leader.Progress = func(string) []wire.Progress { return nil }
