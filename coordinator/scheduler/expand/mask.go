@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"cohort/coordinator/cluster/state"
@@ -33,7 +32,7 @@ func chooseMask(spec jobfile.Spec, run Run) (jobfile.MaskSpec, error) {
 }
 
 // findDefaultKey returns the reference for a job that names no key. A job keeps its key, because stored answers cannot move to
-// another key. So does a cluster that has used only the public key, because its users join their tables to those pseudonyms.
+// another key. A cluster without a key accepts new jobs if it has used only the public key.
 func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
 	if study, ok := run.State.Job(nil, run.Extends); ok {
 		if extended, _, err := ParseStored(study); err == nil {
@@ -48,9 +47,7 @@ func findDefaultKey(spec *jobfile.Spec, run Run) (string, error) {
 		return cmp.Or(run.MaskReference, run.ScheduleMask), nil
 	case run.ScheduleMask != "":
 		return run.ScheduleMask, nil
-	case hasOnlyPublicDatasets(run.State, run.MaskReference != ""):
-		return "", nil
-	case run.MaskReference == "" && run.NeedsMaskKey:
+	case run.MaskReference == "" && run.NeedsMaskKey && !hasOnlyPublicDatasets(run.State):
 		return "", errNoMaskKey
 	}
 	return run.MaskReference, nil
@@ -62,27 +59,20 @@ func hasFailed(v *state.View, name string) bool {
 	return len(jobs) > 0 && jobs[0].Status == wire.Failed
 }
 
-// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key. Simulated students must not
-// decide the key of real students. Benchmarks therefore do not count, and on a cluster with a key, nor do jobs that chose the public key.
-func hasOnlyPublicDatasets(v *state.View, hasKey bool) bool {
+// hasOnlyPublicDatasets reports whether the cluster has datasets, and all of them have the public key. Benchmarks do not count.
+func hasOnlyPublicDatasets(v *state.View) bool {
 	public := mask.New([]byte(mask.DefaultKey)).Fingerprint()
-	all := v.Datasets(nil)
-	if slices.ContainsFunc(all, func(d *wire.Dataset) bool { return d.Mask != public && !isBenchmarkDataset(d) }) {
-		return false
+	found := false
+	for _, d := range v.Datasets(nil) {
+		if strings.HasSuffix(d.Name, wire.BenchmarkSuffix) {
+			continue
+		}
+		if d.Mask != public {
+			return false
+		}
+		found = true
 	}
-	return slices.ContainsFunc(all, func(d *wire.Dataset) bool { return !isBenchmarkDataset(d) && (!hasKey || !choosesPublicKey(v, d.Name)) })
-}
-
-func isBenchmarkDataset(d *wire.Dataset) bool { return strings.HasSuffix(d.Name, wire.BenchmarkSuffix) }
-
-// choosesPublicKey reports whether the newest job with a name has mask.key: public.
-func choosesPublicKey(v *state.View, name string) bool {
-	jobs := v.JobsNamed(nil, name, 1)
-	if len(jobs) == 0 {
-		return false
-	}
-	spec, _, err := ParseStored(jobs[0])
-	return err == nil && spec.Mask.Key == mask.Public
+	return found
 }
 
 // secretReference returns a value of mask.key, or "" if the value selects the public key.
