@@ -34,7 +34,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports, featurelevel.CheckedGuesses,
-			featurelevel.TimeColumns, featurelevel.StrictReading,
+			featurelevel.TimeColumns, featurelevel.StrictReading, featurelevel.CheckedCodePages,
 		},
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral,
@@ -47,7 +47,7 @@ var (
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
 			featurelevel.JoinedAnswers, featurelevel.TimeColumns, featurelevel.UniformSources, featurelevel.StoredRecords,
-			featurelevel.RepeatedExports, featurelevel.FullExports, featurelevel.RowsInRange,
+			featurelevel.RepeatedExports, featurelevel.FullExports, featurelevel.RowsInRange, featurelevel.CheckedCodePages,
 		},
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{

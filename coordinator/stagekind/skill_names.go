@@ -6,7 +6,7 @@ import "cohort/dataplane/featurelevel"
 const SkillNames Kind = "skill-names"
 
 var _ = defineKind(SkillNames, Definition{
-	Levels:  []int{featurelevel.NamedSkills},
+	Levels:  []int{featurelevel.NamedSkills, featurelevel.CheckedCodePages},
 	Inputs:  contents{"lookup": ContentGeneral},
 	Outputs: contents{"skill-names": ContentGeneral},
 })

@@ -45,6 +45,7 @@ func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *sc
 	m := NewMapper(c, r.mask, r.bounds)
 	m.Rules = r.Rules
 	m.Encoding = r.Encoding
+	m.TrustsEncoding = r.TrustsEncoding
 	m.Sequences = r.Sequences
 	m.CompactDates = r.CompactDates
 	m.BorrowedOrder = r.BorrowedOrder

@@ -37,6 +37,7 @@ type StudentSearch struct {
 // Run calls visit with each possible student ID, in each form under which an import recognises an erased student. IDs may
 // repeat. Run returns an *InputError if the file may have further students. To stop early, cancel ctx.
 func (q StudentSearch) Run(ctx context.Context, f decode.File, visit func(id string, from IDSource)) error {
+	f.TrustsEncoding = true
 	m := NewMapper(q.Columns, nil, Bounds{})
 	m.Lookup = &Lookup{take: q.LookedUp}
 	m.names[schema.FieldSite] = m.prepareAccounts()

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"cohort/coordinator/stagekind"
+	"cohort/dataplane/featurelevel"
 )
 
 // accentedWeek returns the records of a week with accented skills, and their file in Windows-1252.
@@ -68,4 +69,38 @@ func TestReproduction_UsesStoredDatasetIfEncodingWasGuessed(t *testing.T) {
 	r, err := allTasks().Run(t.Context(), p.env, p.assignment(stagekind.Extract, p.settings, map[string]string{"recorded": recorded}))
 	p.mustSucceed(err)
 	p.expectEvents(r, records)
+}
+
+func TestExtract_RefusesUTF8AfterCodePage(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.settings.Encoding = "windows-1252"
+	_, western := p.accentedWeek(1)
+	writeLakeFile(t, p.settings, 200_000, western)
+	p.extract()
+
+	inUTF8, _ := p.accentedWeek(2)
+	writeLakeFile(t, p.settings, 200_001, recordsAsCSV(inUTF8))
+	_, err := p.tryExtract()
+	p.expectError(err, "the file is UTF-8")
+}
+
+func TestReproduction_ReadsUTF8AsTheRecordedRunDid(t *testing.T) {
+	t.Parallel()
+	p := newRevisedSeries(t, "lake", "")
+	p.settings.Encoding = "windows-1252"
+	records, _ := p.accentedWeek(1)
+	writeLakeFile(t, p.settings, 1, recordsAsCSV(records))
+	earlier := p.assignment(stagekind.Extract, p.settings, nil)
+	earlier.Stage.Code = extractVersionAt(featurelevel.CheckedCodePages - 1)
+	recorded, err := allTasks().Run(t.Context(), p.env, earlier)
+	p.mustSucceed(err)
+
+	inputs := map[string]string{"recorded": recorded.Outputs["extraction"]}
+	r, err := allTasks().Run(t.Context(), p.env, p.assignment(stagekind.Extract, p.settings, inputs))
+	p.mustSucceed(err)
+	p.expectResult(r, "stored dataset is used", false)
+	if got, want := r.Outputs["dataset"], recorded.Outputs["dataset"]; got != want {
+		t.Errorf("dataset = %s, want the recorded dataset %s", got, want)
+	}
 }

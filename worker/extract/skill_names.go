@@ -17,7 +17,8 @@ func runSkillNames(ctx context.Context, env task.Env, a wire.Assignment) (r wire
 	if err != nil {
 		return r, err
 	}
-	in := input{env: env, s: s, rowRules: rowRules{parsing: schema.Rules(a.Stage.CodeLevel())}} // the file has no students to mask
+	// The file has no students to mask.
+	in := input{env: env, levels: levelsOf(a), s: s, rowRules: rowRules{parsing: schema.Rules(a.Stage.CodeLevel())}}
 	names, err := table.ReadSkillNames(ctx, in.file(s.Lookup.FileName, a.Stage.Inputs["lookup"]), s.Lookup, s.Columns)
 	if err != nil {
 		return r, err

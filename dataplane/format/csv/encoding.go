@@ -21,6 +21,13 @@ func KnownEncoding(name string) bool {
 	return err == nil
 }
 
+// IsSingleByte reports whether name is a known encoding with one byte for each character, such as windows-1252.
+func IsSingleByte(name string) bool {
+	named, _ := htmlindex.Get(name) // nil for an unknown name
+	_, isCharmap := named.(*charmap.Charmap)
+	return isCharmap || named == charmap.ISO8859_8I
+}
+
 // ToUTF8 returns a reader that converts in to UTF-8 without a byte-order mark. A mark takes precedence over name, which is a known
 // encoding or empty. The default is UTF-8, whose bytes pass unchanged, so the caller must reject the values that are invalid.
 func ToUTF8(in io.Reader, name string) io.Reader {

@@ -90,7 +90,7 @@ func (l *Source) earlierFiles(ctx context.Context, earlier dirs, m *table.Mapper
 func (l *Source) files(objects []object, m *table.Mapper) []decode.File {
 	all := make([]decode.File, len(objects))
 	for k, o := range objects {
-		all[k] = decode.File{Name: o.Name, Rules: m.Rules, Encoding: m.Encoding}
+		all[k] = decode.File{Name: o.Name, Rules: m.Rules, Encoding: m.Encoding, TrustsEncoding: m.TrustsEncoding}
 		all[k].Open = func(ctx context.Context) (io.ReadCloser, error) { return openStream(ctx, l.store, o) }
 		if !listing.HasTableExtension(o.Name) || listing.ExtensionOf(o.Name) == ".parquet" {
 			all[k].OpenParts = func(ctx context.Context) (decode.Parts, error) {

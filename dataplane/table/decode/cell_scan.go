@@ -22,6 +22,7 @@ func (c CellScan) Run(ctx context.Context, files []File, visit func(file, text s
 	for k := range files {
 		f := &files[k]
 		f.names = c.Mapped
+		f.TrustsEncoding = true // earlier files may be older than data.encoding, and the main read checks the new files
 		if !c.WithEarlier || f.directory == nil || f.directory.Earlier == nil {
 			continue
 		}

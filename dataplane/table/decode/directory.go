@@ -89,6 +89,7 @@ func newDirectoryReader(ctx context.Context, dir *File, names [schema.NumFields]
 		f.sequences = dir.sequences
 		f.RawPoints = dir.RawPoints
 		f.FixedEncoding = dir.FixedEncoding
+		f.TrustsEncoding = f.TrustsEncoding || dir.TrustsEncoding
 		if f.Encoding == "" {
 			f.Encoding = dir.Encoding
 		}

@@ -31,6 +31,10 @@ type File struct {
 	// FixedEncoding means that data.encoding has no effect on the file, so errors do not suggest that key.
 	FixedEncoding bool
 
+	// TrustsEncoding applies a single-byte Encoding even to a UTF-8 file, which is otherwise refused. A file that a run has
+	// accepted must be read again as that run read it.
+	TrustsEncoding bool
+
 	// RawPoints keeps the scores of a wide table as points, even if the column names state the maximum points.
 	RawPoints bool
 

@@ -8,7 +8,6 @@ import (
 	"path"
 
 	"cohort/dataplane"
-	"cohort/dataplane/format/csv"
 	"cohort/dataplane/format/parquet"
 )
 
@@ -36,7 +35,7 @@ func (f *File) searchText(s *sender) error {
 
 // searchLines reads a text in pieces that end between two values.
 func (f *File) searchLines(s *sender, in *bufio.Reader) error {
-	text := s.textBuffer(csv.ToUTF8(in, f.Encoding))
+	text := f.openText(s, in)
 	for {
 		piece, err := text.Peek(dataplane.MaxLine)
 		isLast := errors.Is(err, io.EOF)
