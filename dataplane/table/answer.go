@@ -84,7 +84,7 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, f
 		return right, dropReason, fault
 	}
 	// parseGrade rejected the text. It may still be an unscored answer, a penalty, or points with their maximum.
-	if reason := unscoredReason(text); reason != "" {
+	if reason := m.unscoredReason(text); reason != "" {
 		return false, reason, nil
 	}
 	if m.isPenalty(text) {

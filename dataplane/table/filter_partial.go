@@ -17,7 +17,7 @@ func (r *Reader) RejectUnlessFiltered(at func() string, fault *schema.Fault, v *
 // filterKnownCells is like filterCells, but applies only the filters whose values are known.
 func (m *Mapper) filterKnownCells(v *schema.Values, isKnown func(schema.Field) bool) (reason string) {
 	// Skills are split and looked up only for complete records, so a filter can see only that a record has no skill.
-	lacksSkill := v[schema.FieldSkill] == "" && !m.Lookup.has(m.names[schema.FieldSkill])
+	lacksSkill := m.isGap(v[schema.FieldSkill]) && !m.Lookup.has(m.names[schema.FieldSkill])
 	for k := range m.filters {
 		f := &m.filters[k]
 		if !isKnown(f.field) || (f.field == schema.FieldSkill && !lacksSkill) {

@@ -99,7 +99,7 @@ func (m *Mapper) isAttempt(outcome string) bool {
 	if known && !isAnswer {
 		return false
 	}
-	return !m.IsMissing(outcome) && !slices.Contains(m.c.Correct.Drop, outcome) && unscoredReason(outcome) == ""
+	return !m.IsMissing(outcome) && !slices.Contains(m.c.Correct.Drop, outcome) && m.unscoredReason(outcome) == ""
 }
 
 // followsDroppedAttempt reports whether an earlier attempt at the current row's step was dropped. If the current row

@@ -27,6 +27,7 @@ func ReadFolds(ctx context.Context, f decode.File, o FoldOptions) (*lake.Folds, 
 	var names [schema.NumFields]string
 	names[schema.FieldStudent] = o.Student
 	names[schema.FieldOrder] = o.Column
+	f.Missing = o.Missing
 	f.Keys[schema.FieldStudent] = "split.student"
 	f.Keys[schema.FieldOrder] = "split.column"
 
@@ -38,10 +39,10 @@ func ReadFolds(ctx context.Context, f decode.File, o FoldOptions) (*lake.Folds, 
 		switch {
 		case !utf8.ValidString(student):
 			return fault(o.Student, "the text is not UTF-8")
-		case IsMissing(o.Missing, student):
+		case value.MissingIn(o.Missing, student):
 			return fault(o.Student, "the student is empty")
 		}
-		if IsMissing(o.Missing, strings.TrimSpace(v[schema.FieldOrder])) {
+		if value.MissingIn(o.Missing, strings.TrimSpace(v[schema.FieldOrder])) {
 			return fault(o.Column, "the fold is empty")
 		}
 		masked := o.Mask.Mask(student)

@@ -115,6 +115,7 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 	if l.has(c.Correct.Equals) {
 		names[schema.FieldKey] = c.Correct.Equals
 	}
+	f.Missing = c.Missing
 	f.Keys[schema.FieldItem] = "data.lookup.on"
 	f.Keys[schema.FieldSkill] = "data.lookup.take"
 	f.Keys[schema.FieldKey] = "data.lookup.take"
@@ -128,7 +129,7 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 		}
 		_, isRepeated := l.rows[item]
 		switch {
-		case IsMissing(c.Missing, item), isRepeated && f.Rules.Before(schema.CheckedRules): // ignore the row
+		case value.MissingIn(c.Missing, item), isRepeated && f.Rules.Before(schema.CheckedRules): // ignore the row
 		case isRepeated:
 			if merged := l.addRow(item, row); !merged {
 				return &dataplane.InputError{
@@ -149,7 +150,7 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 // presentText returns a trimmed copy of text, or "" if text marks a missing value.
 func presentText(missing []string, text string) string {
 	text = strings.TrimSpace(text)
-	if IsMissing(missing, text) {
+	if value.MissingIn(missing, text) {
 		return ""
 	}
 	return strings.Clone(text)

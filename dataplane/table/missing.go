@@ -6,21 +6,24 @@ import (
 	"strings"
 
 	"cohort/dataplane/phrase"
+	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
 
 // IsMissing reports whether text marks a missing value. The markers are those in data.columns.missing or, by default,
 // those of value.Missing.
-func (m *Mapper) IsMissing(text string) bool { return IsMissing(m.c.Missing, text) }
+func (m *Mapper) IsMissing(text string) bool { return value.MissingIn(m.c.Missing, text) }
 
-// IsMissing reports whether text is empty or one of the listed markers. If listed is nil, the markers are those of
-// value.Missing.
-func IsMissing(listed []string, text string) bool {
-	if listed == nil {
-		return value.Missing(text)
-	}
-	return text == "" || slices.Contains(listed, text)
+// RecordRules returns the mapper's rules for decode.BindRecords.
+func (m *Mapper) RecordRules() decode.RecordRules {
+	return decode.RecordRules{Rules: m.Rules, Missing: m.c.Missing}
+}
+
+// isGap reports whether a cell is empty or, from schema.MarkerRules on, another missing value.
+func (m *Mapper) isGap(cell string) bool {
+	cell = strings.TrimSpace(cell)
+	return cell == "" || (!m.Rules.Before(schema.MarkerRules) && m.IsMissing(cell))
 }
 
 // keepMarkerAdvice is advice for users whose data has a real name, such as NA, that was read as a missing value.

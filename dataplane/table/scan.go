@@ -23,7 +23,7 @@ func ScanFile(ctx context.Context, f decode.File, to *Reader) error {
 // rejected and none is kept.
 func Check(ctx context.Context, f decode.File, m *Mapper, rows int64) error {
 	f.Encoding = m.Encoding
-	f.RawPoints = m.countsPoints()
+	m.configureFile(&f)
 	m.beginInput(ctx, []decode.File{f})
 	to := &Reader{
 		Mapper: m,
@@ -113,7 +113,7 @@ func (r *Reader) takeRow(b *decode.Batch, k int, at func() string, v *schema.Val
 func ScanFiles(ctx context.Context, files []decode.File, to *Reader) (last string, err error) {
 	files = slices.Clone(files)
 	for k := range files {
-		files[k].RawPoints = to.countsPoints()
+		to.configureFile(&files[k])
 	}
 	to.beginInput(ctx, files)
 	skipped, err := decode.Batches(ctx, files, to.FileNames(), to.Sequences, func(b *decode.Batch) error {
@@ -129,6 +129,14 @@ func ScanFiles(ctx context.Context, files []decode.File, to *Reader) (last strin
 		to.surveyMaximum(ctx, files[0])
 	}
 	return last, err
+}
+
+// configureFile gives a file the settings of data.columns that affect its decoding.
+func (m *Mapper) configureFile(f *decode.File) {
+	c := m.c.Correct
+	f.RawPoints = m.countsPoints()
+	f.Missing = m.c.Missing
+	f.Outcomes = slices.Concat([]string{c.Right, c.Wrong}, c.AlsoWrong, c.Drop)
 }
 
 // countsPoints reports whether data.columns.correct refers to scores as points, instead of fractions of the maximum.

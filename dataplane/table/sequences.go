@@ -70,7 +70,7 @@ func (m *Mapper) splitSequence(v *schema.Values, lists *[schema.NumFields][]stri
 		if isFilter && strings.Count(text, ",")+1 == n {
 			lists[f] = split(text) // a filter column has either one value per answer or one value for the row
 		}
-		if !schema.IsListed(f) || strings.TrimSpace(text) == "" || m.builtIns[f] != "" {
+		if !schema.IsListed(f) || m.isGap(text) || m.builtIns[f] != "" {
 			continue
 		}
 		lists[f] = split(text)

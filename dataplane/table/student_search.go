@@ -47,6 +47,10 @@ func (q StudentSearch) Run(ctx context.Context, f decode.File, visit func(id str
 	}
 	search := &decode.Search{Names: m.FileNames(), Student: ids.addStudent, Text: ids.addText}
 	err := search.Run(ctx, f)
+	if err == nil && q.Columns.Missing != nil && schema.HasAlternatives(q.Columns.Student) {
+		f.Missing = q.Columns.Missing // from schema.MarkerRules on, this list chooses the alternative
+		err = search.Run(ctx, f)
+	}
 	if err == nil && q.MayBeWrong {
 		ids.skipsNumbers = q.isUsualColumn(ctx, f)
 		search = &decode.Search{Text: ids.addWords}

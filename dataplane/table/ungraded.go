@@ -34,11 +34,11 @@ var ungradedPhrases = sync.OnceValue(func() map[string]bool { //nolint:gocheckno
 })
 
 // unscoredReason returns why a cell such as "0 / 0", "-- / 1" or "Requires grading" is skipped, or "" for any other cell.
-func unscoredReason(text string) string {
+func (m *Mapper) unscoredReason(text string) string {
 	if points, maximum, ok := detect.CutScore(text); ok {
 		_, isNumber := detect.ParsePoints(points)
-		// The points are pending if they are empty, dashes, or a phrase such as "Not graded".
-		pending := strings.Trim(points, "-–— ") == "" || unscoredReason(points) != ""
+		// The points are pending if they are missing, dashes, or a phrase such as "Not graded".
+		pending := strings.Trim(points, "-–— ") == "" || m.isGap(points) || m.unscoredReason(points) != ""
 		switch {
 		case maximum == 0 && (isNumber || pending):
 			return noPointsReason

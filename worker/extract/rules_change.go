@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"cohort/coordinator/wire"
@@ -12,6 +13,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/schema"
 )
 
 // Warnings about changes to the rules by which rows are read. They must not refer to "the previous run", because a
@@ -60,10 +62,19 @@ func (c *rulesCheck) mayDiffer(rules int) bool {
 	if rules >= extractVersionAt(featurelevel.TimeColumns) {
 		resolvesNames := c.settings.Source.Kind == "kafka" // in a table, a name that these rules cannot resolve is an error
 		foldsCase := len(unstoredFilters(c.settings.Filter, c.settings.Columns)) > 0
-		return (resolvesNames && hasChanged(featurelevel.UniformSources)) || (foldsCase && hasChanged(featurelevel.StrictReading))
+		return (resolvesNames && hasChanged(featurelevel.UniformSources)) || (foldsCase && hasChanged(featurelevel.StrictReading)) ||
+			(combinesCells(c.settings.ImportSettings) && hasChanged(featurelevel.MissingMarkers))
 	}
 	in := c.a.Stage.Inputs
 	return in["events"] != "" || in["lookup"] != "" || c.settings.Source.Kind != settings.Attempts
+}
+
+// combinesCells reports whether a mapping has a layout or an expression whose events depend on schema.MarkerRules.
+func combinesCells(s wire.ImportSettings) bool {
+	names := schema.NamesOf(s.Columns)
+	joinsCells := strings.Contains(names[schema.FieldCorrect]+names[schema.FieldTime], schema.JoinOperator)
+	hasOwnAlternatives := s.Columns.Missing != nil && slices.ContainsFunc(names[:], schema.HasAlternatives)
+	return s.Layout != "" || joinsCells || hasOwnAlternatives
 }
 
 // checkPrevious handles an extraction under the current rules. It warns if the previous run's rules produce different

@@ -34,7 +34,7 @@ type recordPass struct {
 // newBinding binds the expressions of a reader to the paths of a record's fields.
 func newBinding(exact *valueReader, paths []string) (b *binding, err error) {
 	b = &binding{isExact: true}
-	b.mapping, err = decode.BindRecords(paths, exact.names, func(f schema.Field, name string) error {
+	b.mapping, err = decode.BindRecords(paths, exact.names, exact.rules, func(f schema.Field, name string) error {
 		expression := exact.names[f]
 		column, found := matchPath(name, paths)
 		b.hasColumn[f] = b.hasColumn[f] || found

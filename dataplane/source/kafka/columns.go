@@ -50,7 +50,7 @@ func (k *Source) newColumnReader(topic string, r *table.Reader) *columnReader {
 		c.names = topicNames(c.names, k.columns[topic])
 		inRecord = topicNames(inRecord, k.columns[topic])
 	}
-	values := &valueReader{topic: topic, registry: k.registry, rules: r.Rules}
+	values := &valueReader{topic: topic, registry: k.registry, rules: r.RecordRules()}
 	c.exact = values.withNames(inRecord)
 	for _, name := range append(schema.OperandNames(inRecord[:]...), inRecord[:]...) {
 		c.wanted[detect.LooseName(name)] = true

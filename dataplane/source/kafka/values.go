@@ -14,6 +14,7 @@ import (
 	"cohort/dataplane/format/jsonrow"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/value"
 )
@@ -26,7 +27,7 @@ type valueReader struct {
 	fields   *jsonrow.Fields          // extractor for inValue
 	parts    []schema.Field           // the columns that come from the key, timestamp or headers
 	registry *schemaRegistry          // nil if no registry is configured
-	rules    schema.Rules
+	rules    decode.RecordRules
 
 	readsChanges bool // see kafkaPlan.ReadsChanges
 }

@@ -33,7 +33,7 @@ func (t *pgTarget) selectColumns(m *table.Mapper, key string) (c *pgColumns, err
 		header = names[:] // each expression is the exact name of a column
 	}
 	c = &pgColumns{names: []string{t.key}, formats: []int16{pgText}}
-	c.mapping, err = decode.BindRecords(header, names, func(f schema.Field, name string) error {
+	c.mapping, err = decode.BindRecords(header, names, m.RecordRules(), func(f schema.Field, name string) error {
 		name = matchColumn(header, name)
 		k, err := t.column(schema.FieldKeys()[f], name)
 		if err != nil {
@@ -71,7 +71,7 @@ func matchColumn(header []string, name string) string {
 func usedColumns(header []string, expressions ...string) (used []string) {
 	for _, expression := range expressions {
 		names := [schema.NumFields]string{expression}
-		_, _ = decode.BindRecords(header, names, func(_ schema.Field, name string) error { // only this function could fail
+		_, _ = decode.BindRecords(header, names, decode.RecordRules{}, func(_ schema.Field, name string) error { // cannot fail
 			used = append(used, matchColumn(header, name))
 			return nil
 		})

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"cohort/dataplane/table/schema"
-	"cohort/dataplane/table/value"
 )
 
 // hasAlternatives reports whether an expression has the form "a || b", and is not the name of a column.
@@ -79,9 +78,9 @@ func (e *expression) computeAlternatives(b *Batch, out []string) {
 			for k := range operands {
 				values = append(values, strings.TrimSpace(operands[k].value(b, row)))
 			}
-			if slices.ContainsFunc(values, value.Missing) {
+			if slices.ContainsFunc(values, e.file.isMissing) {
 				if len(values) == 1 && out[row] == "" {
-					out[row] = values[0] // data.columns.missing may declare that a marker such as NA is a value
+					out[row] = values[0] // the mapper names the marker in its errors, or knows it as an outcome
 				}
 				continue
 			}

@@ -88,6 +88,8 @@ func newDirectoryReader(ctx context.Context, dir *File, names [schema.NumFields]
 		f.skipped = dir.skipped
 		f.sequences = dir.sequences
 		f.RawPoints = dir.RawPoints
+		f.Missing = dir.Missing
+		f.Outcomes = dir.Outcomes
 		f.FixedEncoding = dir.FixedEncoding
 		f.TrustsEncoding = f.TrustsEncoding || dir.TrustsEncoding
 		if f.Encoding == "" {

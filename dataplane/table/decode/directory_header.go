@@ -33,7 +33,7 @@ func (m *member) borrowHeader() ([]string, error) {
 		}
 	}
 	for _, lender := range lenders {
-		if lender != nil && fitsHeader(m.firstRow, lender.header, m.reader.names) {
+		if lender != nil && m.file.fitsHeader(m.firstRow, lender.header, m.reader.names) {
 			return lender.header, nil
 		}
 	}
@@ -95,7 +95,7 @@ func (m *member) ownHeader() ([]string, error) {
 
 // fitsHeader reports whether row could be a data row of a table with this header. It must have the same number of
 // fields. Its time must be missing or look like a number or a date, and its outcome must be a number or have no digits.
-func fitsHeader(row, header []string, names [schema.NumFields]string) bool {
+func (f *File) fitsHeader(row, header []string, names [schema.NumFields]string) bool {
 	if len(row) != len(header) {
 		return false
 	}
@@ -107,7 +107,7 @@ func fitsHeader(row, header []string, names [schema.NumFields]string) bool {
 		return row[k], true
 	}
 
-	if at, ok := cellOf(schema.FieldTime); ok && !value.Missing(at) && !isNumeric(at) {
+	if at, ok := cellOf(schema.FieldTime); ok && !value.Missing(at) && !f.isGap(at) && !isNumeric(at) {
 		return false
 	}
 	outcome, ok := cellOf(schema.FieldCorrect)

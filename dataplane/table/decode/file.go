@@ -38,6 +38,9 @@ type File struct {
 	// RawPoints keeps the scores of a wide table as points, even if the column names state the maximum points.
 	RawPoints bool
 
+	Missing  []string // see settings.Columns.Missing
+	Outcomes []string // the values that data.columns.correct names, which are never missing
+
 	// SingleTable rejects a file that may hold more than the table that its author sees: an archive with several files, or a
 	// workbook with hidden rows, a filter, a hidden or zero-padded student column or data in several sheets. It also rejects IDs
 	// above the header, and a table that fails idtable.Check. That error follows the last row, so the caller must read all rows

@@ -25,6 +25,7 @@ type mapping struct {
 
 // expression is the bound expression of a field.
 type expression struct {
+	file       *File // says which values are missing
 	field      schema.Field
 	cell       int // index of the cell that holds the value, or −1 if mapping.apply computes it
 	operands   []operand
@@ -111,6 +112,7 @@ func (f *File) bind(header []string, names [schema.NumFields]string, locate loca
 // newExpression returns the expression of a field, still without operands.
 func (f *File) newExpression(field schema.Field, text string) expression {
 	return expression{
+		file:       f,
 		field:      field,
 		cell:       -1,
 		separator:  separatorOf(field),

@@ -92,10 +92,13 @@ func (b *Batch) answersIn(row int) int {
 }
 
 // join trims the values of the operands in place, and joins them with e.separator. The parts of a time are joined by
-// timeparse.JoinTime instead.
+// timeparse.JoinTime instead. A missing part of an answer or a time counts as empty. IDs and names keep their spelling.
 func (e *expression) join(values []string) string {
 	for k := range values {
 		values[k] = strings.TrimSpace(values[k])
+	}
+	if e.field == schema.FieldCorrect || e.field == schema.FieldKey || e.field == schema.FieldTime {
+		e.clearGaps(values)
 	}
 	if e.field == schema.FieldTime {
 		return timeparse.JoinTime(values)

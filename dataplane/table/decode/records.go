@@ -10,11 +10,23 @@ import (
 // file. It is safe for concurrent use.
 type RecordMapping struct{ mapping *mapping }
 
+// RecordRules says which values of a record are missing.
+type RecordRules struct {
+	schema.Rules
+	Missing []string // see settings.Columns.Missing
+}
+
+// CellAdder is the callback of BindRecords.
+type CellAdder func(field schema.Field, column string) error
+
 // BindRecords resolves the column expressions in names for records with the given columns. It calls addCell with each column name
 // in an expression. Each call that succeeds adds one cell to those that RecordMapping.Values expects.
-func BindRecords(columns []string, names [schema.NumFields]string, addCell func(schema.Field, string) error) (RecordMapping, error) {
+func BindRecords(columns []string, names [schema.NumFields]string, r RecordRules, addCell CellAdder) (RecordMapping, error) {
 	cells := 0
-	f := &File{isRecord: true}
+	f := &File{isRecord: true, Missing: r.Missing}
+	if r.Before(schema.MarkerRules) {
+		f.Rules = schema.StrictRules // no earlier version has changed the expressions of records
+	}
 	m, err := f.bind(columns, names, func(field schema.Field, name string) ([]int, error) {
 		if err := addCell(field, name); err != nil {
 			return nil, err

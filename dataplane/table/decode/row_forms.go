@@ -49,7 +49,7 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	}
 	row = t.fitWidth(row)
 	switch {
-	case isBlank(row):
+	case t.hasOnlyGaps(row):
 		return nil
 	case t.isHeader(row):
 		return t.followHeader(row)

@@ -59,7 +59,7 @@ func hasDigitOrAt(id []byte) bool {
 }
 
 // isSummary reports whether a row holds averages or totals instead of an answer. Either the student cell is a label
-// such as "Average", or it is empty and another cell is such a label. A label that could also be a person's name, such
+// such as "Average", or it is missing and another cell is such a label. A label that could also be a person's name, such
 // as "Media", counts only if the earlier student IDs do not look like names, or if the row lacks required values. The
 // function also records the form of ordinary student IDs in t.students.
 func (t *tableDecoder) isSummary(row [][]byte) bool {
@@ -68,11 +68,11 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 		return false
 	}
 	student := row[columns[0]]
-	if t.students.seen && startsWithDigit(student) { // fast path for numeric IDs
+	if t.students.seen && startsWithDigit(student) && t.file.Missing == nil { // fast path for numeric IDs
 		return false
 	}
 	student = bytes.TrimSpace(student)
-	if len(student) == 0 {
+	if t.file.isGap(string(student)) {
 		return slices.ContainsFunc(row, func(cell []byte) bool { return classifyCell(cell) != noSummary })
 	}
 	switch classifyCell(student) {
@@ -99,9 +99,9 @@ func classifyCell(cell []byte) summaryWord {
 	return summaryWordOf(string(cell))
 }
 
-// lacksValue reports whether a row has an empty item, skill, time or response cell.
+// lacksValue reports whether a row lacks an item, skill, time or response.
 func (t *tableDecoder) lacksValue(row [][]byte) bool {
-	isEmpty := func(column int) bool { return len(bytes.TrimSpace(row[column])) == 0 }
+	isEmpty := func(column int) bool { return t.file.isGap(string(bytes.TrimSpace(row[column]))) }
 	for _, f := range []schema.Field{schema.FieldItem, schema.FieldSkill, schema.FieldTime} {
 		if slices.ContainsFunc(t.places[f], isEmpty) {
 			return true

@@ -79,7 +79,7 @@ type wideCell struct {
 func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 	t.wideRows++
 	for _, q := range t.questions {
-		fraction, answered := q.FractionOf(row)
+		fraction, answered := q.FractionOf(row, t.file.isMissingScore)
 		if !answered {
 			if err := t.w.addSkipped(number, "a question has no answer"); err != nil {
 				return err

@@ -9,14 +9,20 @@ import (
 )
 
 // FractionOf returns the fraction of the question's points that the student in row earned. answered is false if the
-// student did not answer.
-func (q *Question) FractionOf(row [][]byte) (fraction string, answered bool) {
+// student did not answer. A cell for which isMissing is true counts as empty.
+func (q *Question) FractionOf(row [][]byte, isMissing func(cell string) bool) (fraction string, answered bool) {
+	cellOf := func(column int) string {
+		if cell := string(row[column]); !isMissing(cell) {
+			return cell
+		}
+		return ""
+	}
 	if q.solution == 0 {
-		return q.Fraction(string(row[q.Score]))
+		return q.Fraction(cellOf(q.Score))
 	}
 	// There is no score column, so the response is compared with the answer key.
-	given := value.ID(string(row[q.Response]))
-	answerKey := value.ID(string(row[q.solution]))
+	given := value.ID(cellOf(q.Response))
+	answerKey := value.ID(cellOf(q.solution))
 	if both := given + " " + answerKey; !utf8.ValidString(both) { // cannot be compared, so the reader must reject it
 		return both, true
 	}

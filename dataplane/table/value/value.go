@@ -4,6 +4,7 @@
 package value
 
 import (
+	"slices"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -24,6 +25,14 @@ func Missing(s string) bool {
 		return strings.EqualFold(s, "NULL") || strings.EqualFold(s, "None") || s == "<NA>" || s == "#N/A"
 	}
 	return false
+}
+
+// MissingIn reports whether s is empty or one of the markers in data.columns.missing. If listed is nil, it is like Missing.
+func MissingIn(listed []string, s string) bool {
+	if listed == nil {
+		return Missing(s)
+	}
+	return s == "" || slices.Contains(listed, s)
 }
 
 // ID returns the normal form of a student or row ID. It applies Name, and reduces 12.0 to 12. Each ID is normalised on
