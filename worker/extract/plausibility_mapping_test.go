@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/settings"
 )
 
 // joinedWarnings returns the warnings of an extraction, one per line.
@@ -64,29 +63,6 @@ func TestExtract_WarnsIfEarlierRulesCutBracketedSkills(t *testing.T) {
 		r, _, err := b.extractDir(s, first.Outputs["extraction"], plan, "")
 		if got := joinedWarnings(t, r, err); strings.Contains(got, outdatedRulesWarning) != isCut {
 			t.Errorf("%s: got warnings %q, want a warning about the rules: %t", skills, got, isCut)
-		}
-	}
-}
-
-func TestWarnOfUnmaskedStudent_FindsTheStudentInStoredColumns(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		columns settings.Columns
-		want    string // the keys in the warning; empty if there is none
-	}{
-		"in the ID":      {settings.Columns{Student: "user_id", ID: "id + user_id"}, "data.columns.id,"},
-		"other spelling": {settings.Columns{Student: "user_id", Together: "User ID + quiz"}, "data.columns.together,"},
-		"two fields": {
-			settings.Columns{Student: "user", Item: "user", Groups: []string{"user"}}, "data.columns.item and data.columns.groups,",
-		},
-		"whole expression": {settings.Columns{Student: "school + user", ID: "user + school + id"}, "data.columns.id,"},
-		"only the school":  {settings.Columns{Student: "school + user", Groups: []string{"school"}}, ""},
-		"row numbers":      {settings.Columns{Student: "$row", ID: "$row"}, ""},
-		"separate columns": {settings.Columns{Student: "user_id", ID: "id"}, ""},
-	} {
-		got := warnOfUnmaskedStudent(c.columns)
-		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-			t.Errorf("%s: warning = %q, want the keys %q", name, got, c.want)
 		}
 	}
 }

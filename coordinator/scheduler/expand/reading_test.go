@@ -2,8 +2,10 @@ package expand_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/stagekind"
@@ -17,7 +19,7 @@ func lakeFile(name, id string) string {
 	return fmt.Sprintf(file, name, id)
 }
 
-func TestCheckAnswerID_RefusesTheStudentsColumn(t *testing.T) {
+func TestCheckUnmaskedStudent_RefusesTheStudentsColumn(t *testing.T) {
 	h := schedulertest.NewTraffic(t, 1)
 	for name, c := range map[string]struct {
 		file        string
@@ -32,11 +34,47 @@ func TestCheckAnswerID_RefusesTheStudentsColumn(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.run.Level = wire.FeatureLevel
 			c.run.State = h.Store.Read()
-			err := expand.CheckAnswerID(mustExpand(t, c.file, c.run), c.run)
+			err := expand.CheckUnmaskedStudent(mustExpand(t, c.file, c.run), c.run)
 			if got := err != nil; got != c.wantRefusal {
 				t.Errorf("error = %v, want a refusal: %t", err, c.wantRefusal)
 			}
 		})
+	}
+}
+
+func TestCheckUnmaskedStudent_ChecksEveryStoredField(t *testing.T) {
+	run := expand.Run{Level: wire.FeatureLevel, State: schedulertest.NewCluster(t).Store.Read()}
+	for columns, wantKey := range map[string]string{
+		"student: email, item: email + question":           "item",
+		"student: email, skill: email + topic":             "skill",
+		"student: email, skill_name: email + title":        "skill_name",
+		"student: email, together: quiz + email":           "together",
+		"student: class + seat, skill: seat + class + kc":  "skill",
+		"student: name + $row, id: name + question":        "id",
+		"student: class + seat, skill: class + topic":      "",
+		"student: class + seat, skill: class, item: seat":  "",
+		"student: $file + $row, item: $file + question_id": "",
+	} {
+		t.Run(columns, func(t *testing.T) {
+			file := "name: new\nkind: features\nsource: {kind: lake, lake: {url: /logs}}\ndata: {columns: {" + columns + "}}\n"
+			err := expand.CheckUnmaskedStudent(mustExpand(t, file, run), run)
+			if wantKey == "" && err != nil {
+				t.Errorf("error = %v, want none", err)
+			}
+			if wantKey != "" && !strings.Contains(fmt.Sprint(err), "data.columns."+wantKey+",") {
+				t.Errorf("error = %v, want a refusal that names data.columns.%s", err, wantKey)
+			}
+		})
+	}
+}
+
+func TestCheckUnmaskedStudent_AcceptsEveryPreset(t *testing.T) {
+	run := expand.Run{Level: wire.FeatureLevel, State: schedulertest.NewCluster(t).Store.Read()}
+	for _, name := range jobfile.Presets() {
+		file := "name: new\nkind: import\ndata: {events: log.csv, preset: " + name + "}\n"
+		if err := expand.CheckUnmaskedStudent(mustExpand(t, file, run), run); err != nil {
+			t.Errorf("the preset %s is refused: %v", name, err)
+		}
 	}
 }
 
