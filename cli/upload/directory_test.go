@@ -41,3 +41,19 @@ func TestOpenClientFile_RefusesOnlyLoops(t *testing.T) {
 		})
 	}
 }
+
+func TestPack_RefusesAnOversizedDirectory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "log.csv")
+	err := errors.Join(os.WriteFile(file, []byte("user_id,skill_id,correct\n"), 0o600), os.Truncate(file, dirzip.MaxBytes+1))
+	if err != nil {
+		t.Skipf("the file system cannot hold a large sparse file: %v", err)
+	}
+	if _, err := packAll(t.Context(), dir); !errors.Is(err, dirzip.ErrTooLarge) {
+		t.Errorf("an input: error = %v, want %v", err, dirzip.ErrTooLarge)
+	}
+	if _, err := packDir(t.Context(), dir); !errors.Is(err, dirzip.ErrTooLarge) {
+		t.Errorf("an event log: error = %v, want %v", err, dirzip.ErrTooLarge)
+	}
+}

@@ -12,7 +12,7 @@ type TableRequest struct {
 	// MultiSkill is the training job's `data.multi_skill`.
 	MultiSkill string `json:"multi_skill,omitempty"`
 	// Params is as for /invocations.
-	Params map[string]any `json:"params,omitempty"`
+	Params json.RawMessage `json:"params,omitempty"`
 }
 
 // TableReply is the response of /invocations, with the students.

@@ -28,6 +28,9 @@ func (w *workDir) unpackInput(ctx context.Context, name string, isDeclared bool)
 	if !isDeclared && !dirzip.IsOutput(&archive.Reader) {
 		return nil
 	}
+	if err := dirzip.CheckSize(&archive.Reader); err != nil {
+		return task.Inputf("%v", err)
+	}
 	if err := errors.Join(w.root.Remove(name), w.root.Mkdir(name, 0o700)); err != nil { // the open archive stays readable
 		return err
 	}

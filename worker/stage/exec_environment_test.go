@@ -152,6 +152,23 @@ func TestExec_KeepsABrokenLinkBroken(t *testing.T) {
 	}
 }
 
+func TestExec_RejectsAnOversizedDirectory(t *testing.T) {
+	t.Parallel()
+	var packed strings.Builder
+	w := zip.NewWriter(&packed)
+	_, err := w.CreateRaw(&zip.FileHeader{Name: "large", UncompressedSize64: dirzip.MaxBytes + 1})
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	b := newCommandRunner(t)
+	s := script("true")
+	s.Directories = []string{"lib"}
+	_, err = b.run(stagekind.Exec, s, map[string]string{"lib": b.put(packed.String())})
+	if err == nil || !strings.Contains(err.Error(), dirzip.ErrTooLarge.Error()) {
+		t.Errorf("error = %v, want %v", err, dirzip.ErrTooLarge)
+	}
+}
+
 func TestExec_RejectsInvalidDirectories(t *testing.T) {
 	t.Parallel()
 	for want, content := range map[string]string{"is not a zip archive": "text", "is not a relative path": zipOf(t, "../beside")} {

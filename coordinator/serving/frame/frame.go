@@ -52,8 +52,8 @@ func Convert(ctx context.Context, q wire.TableRequest) (Converted, error) {
 
 // invocation is the body of a request to /invocations.
 type invocation struct {
-	Instances []sequence     `json:"instances"`
-	Params    map[string]any `json:"params,omitempty"`
+	Instances []sequence      `json:"instances"`
+	Params    json.RawMessage `json:"params,omitempty"`
 }
 
 // sequences returns the sequence of each masked student who has an answer.

@@ -8,8 +8,10 @@ import (
 	"net/url"
 	"slices"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/service"
 	"cohort/coordinator/serving/frame"
+	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/wire"
 )
 
@@ -34,11 +36,8 @@ func (g *Gateway) scoreTable(w http.ResponseWriter, r *http.Request) error {
 
 // predictTable converts a table to sequences, and returns the response of a replica together with the students.
 func (g *Gateway) predictTable(w http.ResponseWriter, r *http.Request, body []byte) (status int, response []byte, err error) {
-	var q wire.TableRequest
-	decoder := json.NewDecoder(bytes.NewReader(body))
-	decoder.UseNumber() // a job file's 1.0 is not the word 1
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&q); err != nil {
+	q, err := decodeTableRequest(body)
+	if err != nil {
 		return 0, nil, invalidRequest("the body is invalid: %v", err)
 	}
 	table, err := frame.Convert(r.Context(), q)
@@ -65,6 +64,44 @@ func (g *Gateway) predictTable(w http.ResponseWriter, r *http.Request, body []by
 	reply.Warnings = slices.Concat(table.Warnings, reply.Warnings)
 	response, err = json.Marshal(reply)
 	return http.StatusOK, response, err
+}
+
+// decodeTableRequest checks the size of each field before it decodes the field, because decoded values can take fifty times the
+// memory of their text. Only a replica decodes the parameters.
+func decodeTableRequest(body []byte) (wire.TableRequest, error) {
+	var raw struct {
+		wire.TableRequest
+
+		Columns json.RawMessage `json:"columns"`
+	}
+	if err := decodeKnownFields(body, &raw); err != nil {
+		return wire.TableRequest{}, err
+	}
+	q := raw.TableRequest
+	if len(raw.Columns)+len(q.MultiSkill) > jobfile.MaxSpecBytes {
+		return q, fmt.Errorf("columns and multi_skill are longer than %d MiB: send the table itself in csv", jobfile.MaxSpecBytes>>20)
+	}
+	if string(q.Params) == "null" {
+		q.Params = nil
+	}
+	if q.Params != nil {
+		if _, err := scoring.Inspect("application/json", slices.Concat([]byte(`{"params":`), q.Params, []byte("}"))); err != nil {
+			return q, err
+		}
+	}
+	if raw.Columns != nil {
+		if err := decodeKnownFields(raw.Columns, &q.Columns); err != nil {
+			return q, fmt.Errorf("columns: %w", err)
+		}
+	}
+	return q, nil
+}
+
+func decodeKnownFields(text []byte, into any) error {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber() // a job file's 1.0 is not the word 1
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(into)
 }
 
 // asInvocation returns a request to /invocations for the same model, whose body is JSON.

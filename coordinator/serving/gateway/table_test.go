@@ -48,6 +48,7 @@ func TestScoreTable_PredictsLikeInvocations(t *testing.T) {
 func TestScoreTable_ReportsErrors(t *testing.T) {
 	o := newFakeCluster(t, t.TempDir())
 	o.use(newRealReplica(t, carryingShape(), current))
+	longList := "[" + strings.Repeat("0,", 1_100_000) + "0]"
 	for _, c := range []struct {
 		name, query, body string
 		status            int
@@ -55,6 +56,8 @@ func TestScoreTable_ReportsErrors(t *testing.T) {
 	}{
 		{"no answers", "", tableRequest("al,q1,,1,1"), http.StatusOK, `{"students":[],"predictions":[]}`},
 		{"unknown field", "", `{"table": ""}`, http.StatusBadRequest, "table"},
+		{"long columns", "", `{"columns": {"missing": ` + longList + `}}`, http.StatusBadRequest, "send the table itself"},
+		{"long parameters", "", `{"params": {"skills": ` + longList + `}}`, http.StatusBadRequest, "1000000"},
 		{"invalid outcome", "", tableRequest("al,q1,1,maybe,1"), http.StatusBadRequest, "maybe"},
 		{"error of the replica", "", tableRequest("al,q1,latin,1,1"), http.StatusBadRequest, "latin"},
 		{"unknown version", "?model=m@7", tableRequest("al,q1,1,1,1"), http.StatusNotFound, "m@7"},
@@ -65,5 +68,18 @@ func TestScoreTable_ReportsErrors(t *testing.T) {
 				t.Errorf("response = %d %s, want %d with %q", status, text, c.status, c.want)
 			}
 		})
+	}
+}
+
+func TestDecodeTableRequest_DoesNotDecodeLongLists(t *testing.T) {
+	list := "[" + strings.Repeat(`"a",`, 300_000) + "0]"
+	for name, body := range map[string]string{
+		"columns":          `{"columns": {"missing": ` + list + `}}`,
+		"repeated columns": `{"columns": {"missing": ` + list + `}, "columns": {}}`,
+	} {
+		q, _ := decodeTableRequest([]byte(body)) // TestScoreTable_ReportsErrors checks the errors
+		if len(q.Columns) > 0 {
+			t.Errorf("%s: the long list was decoded", name)
+		}
 	}
 }

@@ -3,9 +3,11 @@ package decode_test
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 
+	"cohort/dataplane/storage/dirzip"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/tabletest"
 )
@@ -56,5 +58,19 @@ func TestArchive_SkipsFilesThatAreNotLogs(t *testing.T) {
 	}
 	if _, _, err := tabletest.ReadText(t, archive("a.csv", questions), tabletest.Columns()); err == nil || !strings.Contains(err.Error(), "no such column") {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestArchive_RejectsOversizedContent(t *testing.T) {
+	t.Parallel()
+	var packed strings.Builder
+	w := zip.NewWriter(&packed)
+	_, err := w.CreateRaw(&zip.FileHeader{Name: "log.csv", UncompressedSize64: dirzip.MaxBytes + 1})
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	_, _, err = tabletest.ReadText(t, packed.String(), tabletest.Columns())
+	if err == nil || !strings.Contains(err.Error(), dirzip.ErrTooLarge.Error()) {
+		t.Errorf("error = %v, want %v", err, dirzip.ErrTooLarge)
 	}
 }

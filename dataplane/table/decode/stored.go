@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/dirzip"
 	"cohort/dataplane/table/listing"
 	"cohort/dataplane/table/schema"
 )
@@ -43,6 +44,9 @@ func (f *File) decodeZip(s *sender, c *spooled) error {
 	}
 	if s.search != nil {
 		return f.searchArchive(s, archive)
+	}
+	if err := dirzip.CheckSize(archive); err != nil {
+		return f.fault("%v", err)
 	}
 	return f.decodeArchive(s, archive)
 }
