@@ -59,6 +59,9 @@ type Token struct {
 // FirstAdmin is the name of the initial admin token, which a coordinator creates in a new cluster that uses TLS.
 const FirstAdmin = "first admin"
 
+// ByLogin is Token.By for a token that a single sign-on login created.
+const ByLogin = "login"
+
 // PutToken adds a token.
 type PutToken struct {
 	Token Token `json:"token"`
@@ -148,6 +151,7 @@ type CertificateReply struct {
 //	POST /v1/login/device         LoginDevice      (as above, for a login on another device)
 //	POST /v1/login/device/token LoginDeviceCode LoginDeviceReply
 //	POST /v1/login      LoginRequest LoginReply
+//	POST /v1/logout               SubmitReply
 
 // LoginInfo has the cluster's single sign-on settings.
 type LoginInfo struct {

@@ -130,6 +130,9 @@ func (a *api) holderOf(ctx context.Context, text string, id access.Identity) (ac
 	id.Node = t.Node
 	id.NodeID = t.NodeID
 	id.Also = t.Also
+	if t.By == wire.ByLogin {
+		id.Session = t.ID
+	}
 	id.Joining = t.Role == wire.AccessNode
 	return id, nil
 }

@@ -2,12 +2,14 @@ package routes_test
 
 import (
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
 
 	"cohort/coordinator/api/routes"
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/auth/oidc/oidctest"
 	"cohort/coordinator/client"
@@ -50,5 +52,39 @@ func TestDeviceLogin_GoesThroughCoordinator(t *testing.T) {
 	p.Refuse("/token", "access_denied")
 	if _, err := ask(); code(err) != wire.CodeUnauthenticated || !strings.Contains(err.Error(), "denied or cancelled") {
 		t.Errorf("the person has refused: %v", err)
+	}
+}
+
+func TestLogOut_RevokesOnlyTheCallersSingleSignOnToken(t *testing.T) {
+	s := &solo{state: state.New()}
+	handler := routes.New(routes.Deps{ID: "c1", State: s.state, Consensus: s, Logger: slog.New(slog.DiscardHandler)})
+	for secret, creator := range map[string]string{"browser": wire.ByLogin, "laptop": wire.ByLogin, "issued": "admin"} {
+		hash := access.HashSecret(secret)
+		token := wire.Token{ID: access.TokenID(hash), Hash: hash, Name: "ann", Role: wire.AccessTeacher, By: creator}
+		env, err := state.Envelope(wire.CmdPutToken, wire.PutToken{Token: token}, "ann", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.Propose(t.Context(), env); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		method, path, secret string
+		want                 int
+	}{
+		{http.MethodPost, "/v1/logout", "browser", http.StatusOK},
+		{http.MethodGet, "/v1/whoami", "browser", http.StatusUnauthorized},
+		{http.MethodGet, "/v1/whoami", "laptop", http.StatusOK},
+		{http.MethodPost, "/v1/logout", "issued", http.StatusBadRequest},
+		{http.MethodGet, "/v1/whoami", "issued", http.StatusOK},
+	} {
+		r := httptest.NewRequestWithContext(t.Context(), step.method, "https://127.0.0.1"+step.path, nil)
+		r.Header.Set("Authorization", "Bearer "+step.secret)
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, r)
+		if w.Code != step.want {
+			t.Errorf("%s with the token %q: status = %d (%s), want %d", step.path, step.secret, w.Code, w.Body, step.want)
+		}
 	}
 }

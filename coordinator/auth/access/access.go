@@ -17,6 +17,9 @@ type Identity struct {
 	From   string        `json:"from,omitempty"` // source address, without the port
 	Proven bool          `json:"proven"`         // authenticated by a token or a certificate
 
+	// Session is the ID of the caller's token, if a single sign-on login created that token.
+	Session string `json:"session,omitempty"`
+
 	// The following fields are set only if the caller is a node or holds a join token.
 	Node    wire.Role `json:"node,omitempty"`
 	NodeID  string    `json:"node_id,omitempty"`

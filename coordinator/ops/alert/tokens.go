@@ -35,5 +35,5 @@ func findExpiringTokens(in Input, add func(string, problem)) {
 
 // isMeantToExpire reports whether a token is a login, a join token, or a person's access for a few days.
 func isMeantToExpire(t *wire.Token, lifetime time.Duration) bool {
-	return t.By == "login" || t.Role == wire.AccessNode || (t.Role != wire.AccessApp && lifetime <= week)
+	return t.By == wire.ByLogin || t.Role == wire.AccessNode || (t.Role != wire.AccessApp && lifetime <= week)
 }

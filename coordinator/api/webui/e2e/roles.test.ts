@@ -216,3 +216,55 @@ test('people log in at their provider, and come back to what they wanted to see'
   await page.getByText('ann · viewer').waitFor()
   expect(page.url()).toBe(`${cluster.url}/#/jobs/${job}`)
 })
+
+// signOn logs in at the provider, and returns the page with its token.
+async function signOn(view = ''): Promise<{ page: Page; token: string }> {
+  const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage()
+  onTestFinished(() => page.context().close())
+  await page.goto(`${cluster.url}/${view}`)
+  await page.getByRole('button', { name: /Log in at 127.0.0.1/ }).click()
+  await page.getByText('ann · viewer').waitFor()
+  return { page, token: await page.evaluate<string>("sessionStorage.getItem('cohort.token')") }
+}
+
+async function statusOf(page: Page, token: string): Promise<number> {
+  const headers = { Authorization: `Bearer ${token}` }
+  return (await page.request.get(`${cluster.url}/v1/whoami`, { headers })).status()
+}
+
+test('logging out revokes a single sign-on token, unless it was pasted', async () => {
+  const { page, token } = await signOn()
+  const other = await logIn(token)
+  const requests: string[] = []
+  other.on('request', (r) => requests.push(new URL(r.url()).pathname))
+  await other.getByRole('button', { name: 'Log out' }).click()
+  await other.getByLabel('Token').waitFor()
+  await other.context().close()
+  expect(requests).not.toContain('/v1/logout')
+  expect(await statusOf(page, token)).toBe(200)
+
+  await page.getByRole('button', { name: 'Log out' }).click()
+  await page.getByLabel('Token').waitFor()
+  await expect.poll(() => statusOf(page, token), { timeout: 20_000 }).toBe(401)
+  expect(await page.getByRole('alert').count()).toBe(0)
+})
+
+test('logging out hides the data while the coordinator does not respond', async () => {
+  const { page } = await signOn(`#/jobs/${job}`)
+  await page.getByRole('heading', { name: job }).waitFor()
+  await page.route('**/v1/**', () => {})
+  await page.getByRole('button', { name: 'Log out' }).click()
+  await page.getByRole('heading', { name: job }).waitFor({ state: 'detached' })
+  expect(await page.evaluate('sessionStorage.length')).toBe(0)
+})
+
+test('the next user sees nothing that was cached before logging out', async () => {
+  const { page } = await signOn('#/schedules')
+  await page.getByText('nightly').first().waitFor()
+  await page.getByRole('button', { name: 'Log out' }).click()
+  await page.route('**/v1/schedules*', () => {})
+  await page.getByLabel('Token').fill(cluster.run('token', 'create', 'ida', '--role', 'viewer', '-q'))
+  await page.getByRole('button', { name: 'Log in with a token' }).click()
+  await page.getByText('ida · viewer').waitFor()
+  expect(await page.getByText('nightly').count()).toBe(0)
+})

@@ -1,10 +1,11 @@
 import type { FunctionComponent } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Live, useLive, useOnce } from './lib/live'
+import { logOut } from './lib/login'
 import { link, type Route, useRoute } from './lib/route'
 import { matchRoute, type RoutePattern } from './lib/routes'
 import { may, PersonProvider, useSession } from './lib/session'
-import { forgetToken, hasToken } from './lib/token'
+import { hasToken } from './lib/token'
 import type { Alert, Coordinator, Role, WhoAmI } from './lib/types'
 import { AlertsScreen } from './screens/alerts'
 import { ClassScreen } from './screens/class'
@@ -189,7 +190,7 @@ function Head({ who, screens, current, skip }: HeadProps) {
             ? `${who.name || 'admin'} · ${[who.role, ...(who.also?.split(' ') ?? [])].join(', ')}`
             : 'No login required'}
           {hasToken() && (
-            <button type="button" class="quiet" onClick={() => forgetToken()}>
+            <button type="button" class="quiet" onClick={() => void logOut()}>
               Log out
             </button>
           )}

@@ -50,8 +50,11 @@ async function send(path: string, init: RequestInit): Promise<Response> {
     if (init.signal?.aborted) throw err
     throw new ApiError('unreachable', 'This coordinator is not responding.')
   }
-  if (!reply.ok) throw errorOf(reply, await reply.text())
-  return reply
+  if (reply.ok) return reply
+  const error = errorOf(reply, await reply.text())
+  const sentCurrentToken = headers.get('Authorization') === bearer().Authorization?.trim()
+  if (error.code === 'unauthenticated' && sentCurrentToken) forgetToken(error.message)
+  throw error
 }
 
 async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
@@ -69,7 +72,6 @@ function errorOf({ status, headers }: Response, text: string): ApiError {
   if (reply.error_code === 'UNAUTHENTICATED') reply.code = 'unauthenticated' // MLflow's error format
   const code = reply.code || (status >= 502 ? 'unreachable' : 'internal')
   const message = reply.error || reply.message || `The request failed with HTTP status ${status}.`
-  if (code === 'unauthenticated') forgetToken(message)
   return new ApiError(code, message, status === 429 ? 1000 * Number(headers.get('Retry-After')) || 0 : 0)
 }
 
@@ -104,9 +106,15 @@ const actor = 'browser'
 
 // write sends a POST with a unique request ID, so retries are idempotent. If `token` is set, it replaces the
 // user's token for this request.
-export async function write<T>(path: string, body: unknown = {}, token = ''): Promise<T> {
+export async function write<T>(
+  path: string,
+  body: unknown = {},
+  token = '',
+  options: RequestInit = {},
+): Promise<T> {
   const until = Date.now() + writeTime
   const init = {
+    ...options,
     method: 'POST',
     body: JSON.stringify(body),
     headers: {

@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import { ApiError, read, sleep } from './api'
+import { onToken } from './token'
 
 export interface Live<T> {
   value?: T
@@ -26,8 +27,13 @@ const once = ''
 const polled = 'polled'
 
 // latest caches the last value of each path, so that a reopened screen shows data immediately.
-const latest = new Map<string, unknown>()
+let latest = new Map<string, unknown>()
 const mostLatest = 40
+
+// The next user must not see the previous user's data. A new map also keeps out responses that arrive late.
+onToken(() => {
+  latest = new Map()
+})
 
 function keep(path: string, value: unknown): void {
   if (path.startsWith('/v1/students/')) return // never show a cached estimate from a rolled-back version
@@ -85,13 +91,14 @@ async function follow<T>(path: string, wait: string, signal: AbortSignal, show: 
     const blocks = wait !== once && wait !== polled && mayBlock(signal)
     const began = Date.now()
     const seen = hiding.signal
+    const cache = latest
     try {
       const query = `${path.includes('?') ? '&' : '?'}index=${index}&wait=${wait}`
       const answer = await read<T>(blocks ? path + query : path, AbortSignal.any([signal, seen]))
       index = answer.index
       value = answer.value
       pause = blocks && index > 0 ? leastGap : plainGap
-      keep(path, value)
+      if (cache === latest) keep(path, value)
       show({ value })
       if (wait === once) return
     } catch (err) {

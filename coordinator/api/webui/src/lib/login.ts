@@ -2,7 +2,7 @@
 // 7636). The coordinator exchanges the code, so the web UI sends no requests to other hosts.
 
 import { hex, randomText, read, write } from './api'
-import { keepToken } from './token'
+import { forgetToken, keepToken, sessionToken } from './token'
 
 const key = 'cohort.login'
 
@@ -71,9 +71,22 @@ export async function finishLogin(): Promise<string> {
     const { id_token } = await write<{ id_token: string }>('/v1/login/code', exchange)
     const token = randomText() + randomText()
     await write('/v1/login', { id_token, nonce: started.secret, hash: hex(await sha256(token)) })
-    keepToken(token)
+    keepToken(token, 'login')
     return ''
   } catch (err) {
     return err instanceof Error ? err.message : String(err)
+  }
+}
+
+// logOut forgets the token at once, so that it works during an outage. It then revokes a token that this
+// browser's login created. A pasted token stays valid, because its owner uses it elsewhere.
+export async function logOut(): Promise<void> {
+  const token = sessionToken()
+  forgetToken()
+  if (!token) return
+  try {
+    await write('/v1/logout', {}, token, { keepalive: true }) // the user may close the tab next
+  } catch {
+    // No copy of the token remains in this tab, and the token expires with its login.
   }
 }

@@ -3,7 +3,7 @@
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import { ApiError, read, sleep } from './api'
-import { onToken } from './token'
+import { hasToken, onToken } from './token'
 import type { Role, WhoAmI } from './types'
 
 export type Session =
@@ -54,7 +54,10 @@ export function useSession(): Session {
       }
     }
     void ask()
-    const end = onToken(() => void ask())
+    const end = onToken(() => {
+      if (!hasToken()) setSession({ kind: 'asking' }) // hide the data even if the coordinator never responds
+      void ask()
+    })
     return () => {
       round = -1
       end()

@@ -1,6 +1,7 @@
 // The user's token. It is kept in sessionStorage, so it is discarded when the tab closes.
 
 const key = 'cohort.token'
+const sessionKey = 'cohort.session' // set if this browser's single sign-on created the token
 const changed = new EventTarget()
 
 export function bearer(): Record<string, string> {
@@ -8,19 +9,27 @@ export function bearer(): Record<string, string> {
   return token ? { Authorization: `Bearer ${token}` } : {}
 }
 
-export function keepToken(token: string): void {
+export function keepToken(token: string, origin: 'pasted' | 'login' = 'pasted'): void {
   refused = ''
   sessionStorage.setItem(key, token)
+  if (origin === 'login') sessionStorage.setItem(sessionKey, 'true')
+  else sessionStorage.removeItem(sessionKey)
   changed.dispatchEvent(new Event('change'))
+}
+
+// sessionToken returns the token if this browser's single sign-on created it, and otherwise null.
+export function sessionToken(): string | null {
+  return sessionStorage.getItem(sessionKey) ? sessionStorage.getItem(key) : null
 }
 
 let refused = ''
 
-// forgetToken logs the user out. `why` tells the user why the token was rejected.
+// forgetToken removes the token from this tab. `why` tells the user why the token was rejected.
 export function forgetToken(why = ''): void {
   if (!hasToken()) return
   refused = why
   sessionStorage.removeItem(key)
+  sessionStorage.removeItem(sessionKey)
   changed.dispatchEvent(new Event('change'))
 }
 
