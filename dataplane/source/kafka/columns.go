@@ -23,6 +23,8 @@ type columnReader struct {
 	exact  *valueReader             // takes each expression for the exact name of a field
 	wanted map[string]bool          // the detect.LooseName of each expression and operand
 
+	suggester detect.FieldSuggester
+
 	mu       sync.Mutex
 	bindings map[string]*binding // by the wanted fields that a record has
 }
@@ -71,11 +73,13 @@ func (c *columnReader) read(ctx context.Context, record *kgo.Record, row *kafkaR
 	if err != nil {
 		return err
 	}
-	b, err := c.bindingFor(paths)
-	if err != nil || b.isExact {
-		return err
+	b, err := c.bindingFor(slices.Clone(paths))
+	if err == nil && !b.isExact {
+		err = b.read(ctx, record, row)
 	}
-	return b.read(ctx, record, row)
+	slices.Sort(paths) // the fields of an Avro record have no order
+	c.suggester.ImproveFault(row.fault, &c.exact.names, paths)
+	return err
 }
 
 func (c *columnReader) isComplete(row *kafkaRow) bool {

@@ -14,6 +14,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/phrase"
+	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
 
@@ -158,10 +159,7 @@ func (t *pgTarget) column(field, name string) (int, error) {
 	if k := slices.Index(names, name); k >= 0 {
 		return k, nil
 	}
-	text := phrase.NoColumn.Format(field)
-	if near := schema.NearestName(name, names); near != "" {
-		text += fmt.Sprintf("; did you mean %q?", near)
-	}
+	text := phrase.NoColumn.Format(field) + detect.SuggestColumn(field, name, names)
 	return 0, &dataplane.InputError{File: t.name, Column: name, Text: schema.EndSentence(text) + schema.OptionalHint(field) + " The columns are " + clipList(names)}
 }
 

@@ -66,3 +66,16 @@ func TestInspect_DescribesTheRealHeader(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingColumn_SuggestsTheDetectedColumn(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		"user_id,skill_id,correct,answered_at\nann,add,1,1\n",
+		`{"user_id":"ann","skill_id":"add","correct":1,"answered_at":1}`,
+	} {
+		err := tabletest.ScanError(t, []byte(text), tabletest.ColumnsOf("user_id", "", "skill_id", "correct", "order_id"))
+		if want := `did you mean "answered_at"?`; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: error = %v, want %q", text, err, want)
+		}
+	}
+}

@@ -92,6 +92,8 @@ type jsonColumns struct {
 	names  [schema.NumFields]string // the column expressions
 	passes []jsonPass
 	cells  []jsonCell // for each column, the pass and field that hold its value
+
+	suggester detect.FieldSuggester
 }
 
 type jsonPass struct {
@@ -150,6 +152,7 @@ func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error
 	for k := range c.passes {
 		pass := &c.passes[k]
 		if fault := pass.fields.Values(text, &pass.values); fault != nil {
+			c.suggester.ImproveFault(fault, &pass.names, c.file.shape.keys)
 			w.s.searchCells(object)
 			return w.addFault(number, fault)
 		}

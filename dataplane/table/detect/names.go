@@ -1,7 +1,6 @@
 package detect
 
 import (
-	"fmt"
 	"math"
 	"regexp"
 	"slices"
@@ -185,10 +184,7 @@ func LooseName(name string) string {
 // NoColumn returns the error for a missing column. key is the job file key that names the column, and header lists the
 // columns that the file has.
 func NoColumn(file, key, name string, header []string) error {
-	text := phrase.NoColumn.Format(key)
-	if near := schema.NearestName(name, header); near != "" {
-		text += fmt.Sprintf("; did you mean %q?", near)
-	}
+	text := phrase.NoColumn.Format(key) + SuggestColumn(key, name, header)
 	if hint := WideHint(header); hint != "" {
 		text += "; " + hint
 	}

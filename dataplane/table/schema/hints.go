@@ -44,6 +44,11 @@ func NearestName(name string, candidates []string) string {
 	return best
 }
 
+// IsTypo reports whether two names differ in at most one byte, ignoring letter case.
+func IsTypo(name, other string) bool {
+	return other != "" && editDistance(strings.ToLower(name), strings.ToLower(other)) <= 1
+}
+
 // editDistance returns the Levenshtein distance of two texts, in bytes.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1) // row[j] is the distance between b[:j] and the current prefix of a
