@@ -65,7 +65,7 @@ func TestScanFile_ReadsMarkersLikeEmptyCells(t *testing.T) {
 		"time of day":         {log + "u2,a,1,1,_,2026-01-01,x\n", clock},
 		"alternative":         {log + "_,a,1,1,10:00,2026-01-01,x\n", either},
 		"blank row":           {log + "_,_,_,_,_,_,_\n", plain},
-		"row of totals":       {"user,skill,right,day\nann,a,1,1\nTotal,_,1,2\n", plain},
+		"row of totals":       {"user,skill,right,day\nann,a,1,1\nTotal,a,1,_\n", plain},
 		"wide averages":       {"name,user,Q1,Q2\nAnn,u1,1,0\nAverage,_,1,0\n", wide},
 		"wide score":          {"user,Q1 (100 pts),Q2 (100 pts)\nu1,100,_\n", wide},
 		"wide response":       {"user,Response 1,Right answer 1,Response 2,Right answer 2\nu1,a,a,_,b\nu2,_,_,b,b\n", wide},
@@ -84,7 +84,9 @@ func TestScanFile_ReadsMarkersLikeEmptyCells(t *testing.T) {
 					t.Errorf("%q is not read like an empty cell (-empty +marker):\n%s", marker, d)
 				}
 			}
-			if earlier := readWithGaps(t, test.text, "NA", test.columns, schema.StrictRules); cmp.Equal(earlier, want) != (name == "alternative") {
+			earlier := readWithGaps(t, test.text, "NA", test.columns, schema.StrictRules)
+			knewNA := name == "alternative"
+			if cmp.Equal(earlier, want) != knewNA {
 				t.Errorf("the earlier rules give %+v, want their own result for NA", earlier)
 			}
 		})
