@@ -2,6 +2,7 @@ package table
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -131,7 +132,9 @@ func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fa
 		}
 		return right, dropReason, nil
 	}
-	if credit, ok := parseCredit(text, c.Threshold); ok && !m.Rules.Before(schema.FormRules) {
+	credit, isCredit := parseCredit(text, c.Threshold)
+	isInfinite := math.IsInf(credit, 0) && !m.Rules.Before(schema.MarkerRules) // R writes Inf after a division by 0
+	if isCredit && !isInfinite && !m.Rules.Before(schema.FormRules) {
 		if c.Threshold != 0 {
 			m.scores.credit = max(m.scores.credit, credit)
 			m.scores.isHigh = credit >= minPoints

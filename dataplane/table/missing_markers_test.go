@@ -148,3 +148,14 @@ func TestBindRecords_UsesTheJobsMissingValues(t *testing.T) {
 		}
 	}
 }
+
+func TestScanFile_RejectsInfinitePoints(t *testing.T) {
+	t.Parallel()
+	c := tabletest.ColumnsOf("user", "", "skill", "points + max", "$row")
+	c.Correct.Threshold = 0.5
+	for rules, want := range map[schema.Rules]int{schema.MarkerRules: 1, schema.StrictRules: 0} {
+		if got := readWithGaps(t, "user,skill,points,max\nu1,a,_,5\n", "Inf", c, rules); got.Rejected != want {
+			t.Errorf("rules %d: rejected rows = %d, want %d", rules, got.Rejected, want)
+		}
+	}
+}

@@ -17,7 +17,7 @@ const (
 	ColumnRules   Rules = featurelevel.TimeColumns     // reads numeric dates in the job's zone, and despite invalid values in their column
 	SourceRules   Rules = featurelevel.UniformSources  // resolves column names and expressions in topics and tables as in files
 	StrictRules   Rules = featurelevel.StrictReading   // filters ignore letter case; ambiguous rows are refused
-	MarkerRules   Rules = featurelevel.MissingMarkers  // the rules for empty cells apply to all missing values
+	MarkerRules   Rules = featurelevel.MissingMarkers  // the rules for empty cells apply to all missing values; infinite scores are invalid
 
 	// NewestRules is the zero value, which always selects the newest rules.
 	NewestRules Rules = 0
