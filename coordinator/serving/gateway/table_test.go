@@ -45,6 +45,25 @@ func TestScoreTable_PredictsLikeInvocations(t *testing.T) {
 	}
 }
 
+func TestScoreTable_PassesOnItsParameters(t *testing.T) {
+	o := newFakeCluster(t, t.TempDir())
+	o.use(newRealReplica(t, carryingShape(), current))
+	type result struct{ Predictions [][]float64 }
+	for _, params := range []string{`null`, `{}`, `{"skills": ["2"], "at": "2026-03-01"}`} {
+		fields := `{"params": ` + params + `, `
+		_, plain, _ := o.send("/invocations", fields+`"instances": [{"skills": ["1"], "correct": [true], "items": ["q1"],
+			"times": ["2026-01-01T10:00:00Z"]}]}`)
+		_, text, _ := o.send(tablePath, fields+strings.TrimPrefix(tableRequest("al,q1,1,1,2026-01-01 10:00:00"), "{"))
+		got := decodeAs[result](text).Predictions
+		if len(got) != 1 {
+			t.Fatalf("params %s: response = %s, want one prediction", params, text)
+		}
+		if diff := cmp.Diff(decodeAs[result](plain).Predictions, got); diff != "" {
+			t.Errorf("params %s: the predictions differ from those of /invocations (-want +got):\n%s", params, diff)
+		}
+	}
+}
+
 func TestScoreTable_ReportsErrors(t *testing.T) {
 	o := newFakeCluster(t, t.TempDir())
 	o.use(newRealReplica(t, carryingShape(), current))
