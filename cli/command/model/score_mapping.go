@@ -2,6 +2,9 @@ package model
 
 import (
 	"context"
+	"errors"
+	"slices"
+	"strings"
 
 	"cohort/cli/submit"
 	"cohort/cli/upload"
@@ -10,6 +13,7 @@ import (
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/schema"
 )
 
 // copyTrainedMapping gives data the mapping of a training job, and reports whether the log fits that mapping. The log may lack
@@ -18,7 +22,13 @@ func (p *program) copyTrainedMapping(ctx context.Context, data *jobfile.DataSpec
 	fitted := trained
 	fitted.Columns.FirstTry.Column = ""
 	fitted.Columns.Options.Column = ""
-	if submit.CheckLocalLog(ctx, data.Events, fitted) != nil {
+	fitted.Columns.Together = withoutStudent(trained.Columns.Together, trained.Columns.Student)
+	err := submit.CheckLocalLog(ctx, data.Events, fitted)
+	if _, hasOtherEncoding := errors.AsType[decode.EncodingError](err); hasOtherEncoding { // a later export may be UTF-8
+		fitted.Encoding = ""
+		err = submit.CheckLocalLog(ctx, data.Events, fitted)
+	}
+	if err != nil {
 		return false
 	}
 	restore := func(key string, column *string, name string) {
@@ -41,6 +51,17 @@ func (p *program) copyTrainedMapping(ctx context.Context, data *jobfile.DataSpec
 		data.Filter = []settings.Filter{f}
 	}
 	return true
+}
+
+// withoutStudent removes the student's columns from the expression of together, which a new job may not store unmasked. The groups
+// stay the same, because each belongs to one student.
+func withoutStudent(together, student string) string {
+	isStudent := func(name string) bool { return detect.ContainsColumn(schema.OperandNames(student), name) }
+	others := slices.DeleteFunc(schema.OperandNames(together), isStudent)
+	if len(others) == 0 || len(schema.Alternatives(together)) > 1 || !detect.ContainsColumn(schema.OperandNames(together), student) {
+		return together
+	}
+	return strings.Join(others, schema.JoinOperator)
 }
 
 func logHasColumn(ctx context.Context, data *jobfile.DataSpec, column string) bool {
