@@ -80,6 +80,9 @@ func TestScanFile_ReadsMarkersLikeEmptyCells(t *testing.T) {
 			for marker, listed := range map[string][]string{"NA": nil, "N/A": nil, "?": {"?"}, "99": {"99"}} {
 				c := test.columns
 				c.Missing = listed
+				if name == "wide response" && marker == "N/A" { // a real response, unless the job lists it
+					c.Missing = []string{marker}
+				}
 				if d := cmp.Diff(want, readWithGaps(t, test.text, marker, c, schema.NewestRules)); d != "" {
 					t.Errorf("%q is not read like an empty cell (-empty +marker):\n%s", marker, d)
 				}
@@ -114,6 +117,51 @@ func TestScanFile_KeepsMarkersThatTheJobNames(t *testing.T) {
 		got := readWithGaps(t, test.text, "NA", test.columns, schema.NewestRules)
 		if d := cmp.Diff(gapReading{Answers: test.want, Rows: 2}, got); d != "" {
 			t.Errorf("%s (-want +got):\n%s", name, d)
+		}
+	}
+}
+
+func TestScanFile_KeepsResponsesThatLookLikeMarkers(t *testing.T) {
+	t.Parallel()
+	wide := tabletest.ColumnsOf("user", settings.QuestionColumn, settings.QuestionColumn, settings.ScoreColumn, "$row")
+	for _, response := range []string{"None", "null", "NaN", "N/A"} {
+		got := readWithGaps(t, "user,Response 1,Right answer 1,Response 2,Right answer 2\nu1,_,_,_,b\n", response, wide, schema.NewestRules)
+		if d := cmp.Diff([]bool{true, false}, got.Answers); d != "" {
+			t.Errorf("answers with the response %s (-want +got):\n%s", response, d)
+		}
+	}
+}
+
+func TestScanFile_KeepsStudentsApartBesideMarkers(t *testing.T) {
+	t.Parallel()
+	either := tabletest.ColumnsOf("mail || user", "", "skill", "right", "$row")
+	either.Missing = []string{""}
+	numbered := tabletest.ColumnsOf("$row", settings.QuestionColumn, settings.QuestionColumn, settings.ScoreColumn, "$row")
+	numbered.Correct.Drop = []string{""}
+	for text, test := range map[string]struct {
+		columns settings.Columns
+		want    []string
+	}{
+		"mail,user,skill,right\nNA,ann,a,1\nNA,bo,a,1\n": {either, []string{"ann", "bo"}},
+		"Q1,Q2\n1,NA\nNA,NA\n0,NA\n":                     {numbered, []string{"1", "3"}},
+	} {
+		masker := mask.New(nil)
+		r := &table.Reader{Mapper: table.NewMapper(test.columns, masker, table.Bounds{})}
+		r.Rules = schema.NewestRules
+		var got []dataplane.Event
+		r.Emit = func(e dataplane.Event) error {
+			got = append(got, e)
+			return nil
+		}
+		f := tabletest.TextFile("log.csv", text)
+		f.Rules = schema.NewestRules
+		if err := table.ScanFile(t.Context(), f, r); err != nil || len(got) != len(test.want) {
+			t.Fatalf("%q: got %d events and the error %v, want %d events", text, len(got), err, len(test.want))
+		}
+		for k, id := range test.want {
+			if got[k].Student != masker.Mask(id) {
+				t.Errorf("%q: event %d does not belong to student %s", text, k, id)
+			}
 		}
 	}
 }

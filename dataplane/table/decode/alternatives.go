@@ -78,7 +78,7 @@ func (e *expression) computeAlternatives(b *Batch, out []string) {
 			for k := range operands {
 				values = append(values, strings.TrimSpace(operands[k].value(b, row)))
 			}
-			if slices.ContainsFunc(values, e.file.isMissing) {
+			if slices.ContainsFunc(values, e.file.skipsAlternative) {
 				if len(values) == 1 && out[row] == "" {
 					out[row] = values[0] // the mapper names the marker in its errors, or knows it as an outcome
 				}

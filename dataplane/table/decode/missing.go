@@ -14,17 +14,17 @@ func (f *File) isGap(cell string) bool {
 	return cell == "" || (!f.Rules.Before(schema.MarkerRules) && value.MissingIn(f.Missing, cell))
 }
 
-// isMissing is like isGap, but knows the default markers under the earlier rules too.
-func (f *File) isMissing(cell string) bool {
-	if f.Rules.Before(schema.MarkerRules) {
-		return value.Missing(cell)
-	}
-	return value.MissingIn(f.Missing, cell)
-}
+// skipsAlternative reports whether "a || b" passes over a cell. It does so for the default markers whatever the job lists, because
+// all students with the address NA would otherwise become one.
+func (f *File) skipsAlternative(cell string) bool { return value.Missing(cell) || f.isGap(cell) }
 
-// isMissingScore is like isGap for a cell of a wide table's question.
-func (f *File) isMissingScore(cell string) bool {
+// isMissingScore is like isGap for a cell of a wide table's question. A response or an answer key may really be "None" or "NaN", so
+// of the default markers, only R's applies to it.
+func (f *File) isMissingScore(cell string, isResponse bool) bool {
 	cell = strings.TrimSpace(cell)
+	if isResponse && len(f.Missing) == 0 && cell != "NA" {
+		return cell == ""
+	}
 	return cell == "" || (f.isGap(cell) && !slices.Contains(f.Outcomes, cell))
 }
 

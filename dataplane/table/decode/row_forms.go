@@ -50,6 +50,9 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	row = t.fitWidth(row)
 	switch {
 	case t.hasOnlyGaps(row):
+		if !isBlank(row) {
+			t.wideRows++ // an absent student keeps a row number, so that the later students keep theirs
+		}
 		return nil
 	case t.isHeader(row):
 		return t.followHeader(row)

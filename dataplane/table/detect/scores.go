@@ -10,9 +10,9 @@ import (
 
 // FractionOf returns the fraction of the question's points that the student in row earned. answered is false if the
 // student did not answer. A cell for which isMissing is true counts as empty.
-func (q *Question) FractionOf(row [][]byte, isMissing func(cell string) bool) (fraction string, answered bool) {
+func (q *Question) FractionOf(row [][]byte, isMissing func(cell string, isResponse bool) bool) (fraction string, answered bool) {
 	cellOf := func(column int) string {
-		if cell := string(row[column]); !isMissing(cell) {
+		if cell := string(row[column]); !isMissing(cell, q.solution != 0) {
 			return cell
 		}
 		return ""
