@@ -15,7 +15,9 @@ import (
 
 // oldLevelReaders lists the files and directories that may know the levels up to featurelevel.Oldest, each with its reason.
 var oldLevelReaders = map[string]string{
-	"coordinator/cluster/":                    "old logs must replay to the same hash",
+	"coordinator/cluster/state/":              "old logs must replay to the same hash",
+	"coordinator/cluster/feedrule/":           "Apply chooses a model's current dataset by these rules",
+	"coordinator/cluster/memory/":             "Apply uses the estimates of memory",
 	"coordinator/stagekind/":                  "the levels number the versions of each stage",
 	"coordinator/wire/number.go":              "the table of commands describes old logs",
 	"coordinator/wire/version.go":             "the oldest stored stages and workers have no version",

@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator"
 	"cohort/coordinator/client"
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/tiertest"
 )
@@ -152,7 +153,7 @@ func (c *newCourse) wantServing(version int) {
 
 func (c *newCourse) wantNoAttention() {
 	c.t.Helper()
-	if got := c.coordinators[c.leader()].State().Read().Attention(nil, time.Now().UnixMilli()); len(got) > 0 {
+	if got := explain.Attention(c.coordinators[c.leader()].State().Read(), nil, time.Now().UnixMilli()); len(got) > 0 {
 		c.t.Errorf("got %+v, want nothing that needs attention", got)
 	}
 }

@@ -3,6 +3,7 @@ package routes
 import (
 	"net/http"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
@@ -17,7 +18,8 @@ const (
 // getOverview returns the production models, the running jobs and the items that need attention. They share one route,
 // because a browser has only a few connections available for blocking queries.
 func (a *api) getOverview(_ *http.Request, v *state.View, on *state.Watch) (wire.Overview, error) {
-	o := wire.Overview{Production: a.productionModels(v, on), Open: []wire.JobView{}, Attention: v.Attention(on, a.Now().UnixMilli())}
+	o := wire.Overview{Production: a.productionModels(v, on), Open: []wire.JobView{}}
+	o.Attention = explain.Attention(v, on, a.Now().UnixMilli())
 	open := v.ActiveJobs(on)
 	o.OpenLeftOut = max(0, len(open)-maxOpen)
 	for _, j := range open[:len(open)-o.OpenLeftOut] {

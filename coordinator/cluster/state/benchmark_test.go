@@ -3,6 +3,7 @@ package state_test
 import (
 	"testing"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -73,7 +74,7 @@ func TestBenchmark_FailureNeedsNoAttentionAndIsNotRetried(t *testing.T) {
 	l := benchmarkLog(t)
 	token := l.place(false, on("read/extract/0", "a"))
 	l.must(wire.CmdTaskResult, wire.TaskResult{Task: "read/extract/0", Token: token, Error: "broken", Cause: wire.CauseFatal})
-	if items := l.s.Read().Attention(nil, l.now); len(items) > 0 {
+	if items := explain.Attention(l.s.Read(), nil, l.now); len(items) > 0 {
 		t.Errorf("items that need attention = %+v, want none", items)
 	}
 	l.refused(wire.CodeConflict, wire.CmdRetryJob, wire.RetryJob{Job: "read"})

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -89,7 +89,7 @@ func TestDefaultModel_StaysInItsCourseWhileStopped(t *testing.T) {
 				t.Fatalf("default model = %q, want %q", got, test.want)
 			}
 			d, _ := v.Deployment(nil, test.want)
-			if !state.DeploymentView(v, nil, d).Default {
+			if !explain.DeploymentView(v, nil, d).Default {
 				t.Errorf("the view of %s does not show it as the default", test.want)
 			}
 		})

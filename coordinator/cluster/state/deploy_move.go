@@ -1,9 +1,7 @@
 package state
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -69,27 +67,4 @@ func (t *tx) replaceWithSuccessor(task *wire.Task) bool {
 // WantedReplicas returns a version's tasks, excluding successors that are still waiting to replace another replica.
 func WantedReplicas(tasks []*wire.Task) []*wire.Task {
 	return slices.DeleteFunc(slices.Clone(tasks), func(task *wire.Task) bool { return task.Replaces != "" })
-}
-
-// DrainReason returns the reason for a node's status. For a draining node, it also lists the replicas that keep serving
-// there because they have no successor yet.
-func DrainReason(v *View, w *Watch, n *wire.Node) string {
-	if n.Status != wire.NodeDraining {
-		return n.Reason
-	}
-	var stillServing []string
-	for _, task := range v.TasksOf(w, n.ID) {
-		s, ok := v.Stage(nil, task.Job, task.Stage)
-		if !ok || s.Kind != stagekind.Serve {
-			continue
-		}
-		replicas := v.Tasks(w, task.Job, task.Stage)
-		if successorOf(replicas, task.ID) == nil {
-			stillServing = append(stillServing, task.ID)
-		}
-	}
-	if len(stillServing) == 0 {
-		return n.Reason
-	}
-	return fmt.Sprintf("%s; replicas serve on until other workers can take them: %s", n.Reason, strings.Join(stillServing, ", "))
 }

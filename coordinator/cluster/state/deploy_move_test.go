@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 )
@@ -41,7 +42,7 @@ func TestMoveReplica_KeepsServingDuringMove(t *testing.T) {
 	l.declined(wire.CmdMoveReplica, moveTo(next, "a"), wire.CodeConflict, "cannot be moved until it has replaced")
 	l.must(wire.CmdTaskReady, wire.TaskReady{Task: next.ID, Token: next.Token, Addr: "b:1"})
 	d := l.deployment()
-	row := state.DeploymentView(l.s.Read(), nil, &d).Versions[0]
+	row := explain.DeploymentView(l.s.Read(), nil, &d).Versions[0]
 	if row.Wanted != 2 || row.Ready != 1 || len(row.Addrs) != 2 {
 		t.Errorf("while both serve: %+v", row)
 	}

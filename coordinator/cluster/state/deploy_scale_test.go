@@ -3,6 +3,7 @@ package state_test
 import (
 	"testing"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -29,7 +30,7 @@ func TestStartDeployment_ScalesDeployedVersion(t *testing.T) {
 	if len(tasks) != 1 || tasks[0].ID != first || tasks[0].Status != wire.Running {
 		t.Errorf("%+v", tasks)
 	}
-	if row := state.DeploymentView(l.s.Read(), nil, &d).Versions[0]; row.Wanted != 1 || row.Ready != 1 {
+	if row := explain.DeploymentView(l.s.Read(), nil, &d).Versions[0]; row.Wanted != 1 || row.Ready != 1 {
 		t.Errorf("%+v", row)
 	}
 	if s, _ := l.s.Read().Stage(nil, "serve1", state.ServeStage); s.Tasks != 1 || s.Status != wire.Running {

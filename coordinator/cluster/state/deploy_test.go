@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
@@ -325,7 +326,7 @@ func TestDeploymentView_ListsVersionsAndReplicas(t *testing.T) {
 	l.move(all(1)...)
 	l.start(2)
 	d := l.deployment()
-	view := state.DeploymentView(l.s.Read(), nil, &d)
+	view := explain.DeploymentView(l.s.Read(), nil, &d)
 	want := []wire.DeployedVersion{
 		{Version: 2, Job: "serve2", Wanted: 2, Addrs: []string{}, Reason: "waits for a worker"},
 		{Version: 1, Percent: 100, Job: "serve1", Ready: 1, Wanted: 2, Addrs: []string{"a:1"}},

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/jobview"
 	"cohort/coordinator/stagekind"
@@ -139,7 +140,7 @@ func TestJobView_IsRetryableOnlyIfARetryMaySucceed(t *testing.T) {
 			if got := l.viewJob("j").Retryable; got != tc.want {
 				t.Errorf("retryable = %t, want %t", got, tc.want)
 			}
-			for _, item := range l.s.Read().Attention(nil, 0) {
+			for _, item := range explain.Attention(l.s.Read(), nil, 0) {
 				if item.Retryable != tc.want {
 					t.Errorf("retryable in the overview = %t, want %t", item.Retryable, tc.want)
 				}

@@ -187,3 +187,11 @@ func (v *View) JobsWith(w *Watch, f JobFilter, limit int) (found []*wire.Job) {
 	}
 	return found
 }
+
+// ActiveJobs lists the running jobs and then the pending jobs, each newest first. It excludes serve jobs.
+func (v *View) ActiveJobs(w *Watch) []*wire.Job {
+	jobs := v.JobsWith(w, JobFilter{Status: wire.Running}, 0)
+	pending := v.JobsWith(w, JobFilter{Status: wire.Pending}, 0)
+	jobs = append(jobs, pending...)
+	return slices.DeleteFunc(jobs, func(j *wire.Job) bool { return j.Kind == kindServe })
+}

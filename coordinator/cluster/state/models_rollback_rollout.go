@@ -1,7 +1,6 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 
 	"cohort/coordinator/wire"
@@ -32,19 +31,4 @@ func (t *tx) cancelRolledBackRollout(model string) *wire.Error {
 	}
 	t.applyTraffic(m, wire.MoveTraffic{Model: model, Rollback: true, Reason: change.Reason})
 	return nil
-}
-
-// DescribeCancelledRollout says that the command with the given index has cancelled a model's rollout, or returns "". before is a
-// state from before that command.
-func (v *View) DescribeCancelledRollout(before *View, model string, index uint64) string {
-	old, wasDeployed := before.Deployment(nil, model)
-	d, isDeployed := v.Deployment(nil, model)
-	if !wasDeployed || !isDeployed || old.Next == 0 || d.Next == old.Next || d.ModifyIndex != index {
-		return ""
-	}
-	text := fmt.Sprintf("the rollout of %s@%d was cancelled", model, old.Next)
-	if d.Base() == 0 {
-		return fmt.Sprintf(`%s; no version is serving until you run "cohort deploy start %s@production"`, text, model)
-	}
-	return fmt.Sprintf("%s; version %d has all traffic", text, d.Base())
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -62,7 +63,7 @@ func TestModelRollback_CancelsOnlyTheRolloutOfARolledBackVersion(t *testing.T) {
 			if diff := cmp.Diff(wantRoutes, l.deployment().Routes); diff != "" {
 				t.Errorf("routes (-want +got):\n%s", diff)
 			}
-			note := l.s.Read().DescribeCancelledRollout(before, rasch, out.Index)
+			note := explain.DescribeCancelledRollout(l.s.Read(), before, rasch, out.Index)
 			if got := strings.Contains(note, "was cancelled"); got != c.wantCancelled {
 				t.Errorf("note = %q, want a cancellation: %t", note, c.wantCancelled)
 			}

@@ -6,14 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/wire"
 )
 
-// wants checks the result of View.Attention, formatted as one line per item.
+// wants checks the result of explain.Attention, formatted as one line per item.
 func (l *log) wants(want string) {
 	l.t.Helper()
 	var got []string
-	for _, a := range l.s.Read().Attention(nil, l.now) {
+	for _, a := range explain.Attention(l.s.Read(), nil, l.now) {
 		got = append(got, fmt.Sprintf("%s %s: %s", a.Kind, a.Job, a.Reason))
 	}
 	if text := strings.Join(got, "\n"); text != want {

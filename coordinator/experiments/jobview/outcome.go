@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -44,7 +45,7 @@ func explainUnreleased(v *state.View, j *wire.JobView, result wire.ResultSummary
 	}
 	e, isEvaluated := v.Evaluation(nil, j.ID+"/"+string(stagekind.Evaluate))
 	gaveWay := j.PostponeReason() != "" || result.OlderRun || j.RegisterOnly
-	if isEvaluated && state.HasBaselineWeights(e) && !gaveWay {
+	if isEvaluated && explain.HasBaselineWeights(e) && !gaveWay {
 		return "the same weights were already in production"
 	}
 	if (promoted != nil || j.RegisterOnly) && result.Why != "" {
@@ -59,12 +60,12 @@ func explainUnreleased(v *state.View, j *wire.JobView, result wire.ResultSummary
 	return ""
 }
 
-// shortenJobGates applies ShortenGates to the reason and the result of a job.
+// shortenJobGates applies explain.ShortenGates to the reason and the result of a job.
 func shortenJobGates(v *state.View, j *wire.JobView) {
-	j.Reason = v.ShortenGates(j.ID, j.Reason)
+	j.Reason = explain.ShortenGates(v, j.ID, j.Reason)
 	var why string
 	if json.Unmarshal(j.Result["why"], &why) == nil && why != "" {
-		j.Result["why"] = encodeJSON(v.ShortenGates(j.ID, why))
+		j.Result["why"] = encodeJSON(explain.ShortenGates(v, j.ID, why))
 	}
 }
 

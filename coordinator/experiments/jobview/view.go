@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
@@ -99,7 +100,7 @@ func addReservedResources(v *state.View, view *wire.JobView) {
 func stageView(v *state.View, w *state.Watch, s *wire.Stage, parts partSummaries) wire.StageView {
 	view := wire.StageView{Stage: *s}
 	view.Answers = state.WithoutStored(s.Answers)
-	view.Reason = v.ShortenGates(s.Job, s.Reason)
+	view.Reason = explain.ShortenGates(v, s.Job, s.Reason)
 	if s.Waits > 0 && !s.Status.Final() {
 		view.Reason = waitReason(v, s)
 	}
@@ -110,8 +111,8 @@ func stageView(v *state.View, w *state.Watch, s *wire.Stage, parts partSummaries
 	tasks := v.Tasks(w, s.Job, s.Name)
 	for _, task := range tasks {
 		shown := *task
-		shown.Reason = v.ShortenGates(s.Job, task.Reason)
-		shown.Error = v.ShortenGates(s.Job, task.Error)
+		shown.Reason = explain.ShortenGates(v, s.Job, task.Reason)
+		shown.Error = explain.ShortenGates(v, s.Job, task.Error)
 		view.TaskList = append(view.TaskList, shown)
 	}
 	if view.Parts != nil {

@@ -3,7 +3,7 @@ package metrics
 import (
 	"strconv"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cluster/explain"
 )
 
 // collectDeployments exports each deployed version's traffic percentage, replica counts and gateway measurements.
@@ -13,7 +13,7 @@ func (s *scrape) collectDeployments() {
 			return
 		}
 		live := s.Live(d.Model)
-		for _, v := range state.DeploymentView(s.v, nil, d).Versions {
+		for _, v := range explain.DeploymentView(s.v, nil, d).Versions {
 			labels := []string{d.Model, strconv.Itoa(v.Version)}
 			s.put("deployment_traffic_percent", float64(v.Percent), labels...)
 			s.put("deployment_replicas_wanted", float64(v.Wanted), labels...)

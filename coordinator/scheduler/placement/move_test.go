@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/cluster/explain"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler"
 	"cohort/coordinator/scheduler/placement"
@@ -134,7 +134,7 @@ func TestMoveReplicas_MovesReplicasOffDrainingNode(t *testing.T) {
 	}
 	reason := func(node string) string {
 		n, _ := m.Store.Read().Node(nil, node)
-		return state.DrainReason(m.Store.Read(), nil, n)
+		return explain.DrainReason(m.Store.Read(), nil, n)
 	}
 	drain("n1")
 	m.pass(h, time.Minute)

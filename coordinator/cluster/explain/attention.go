@@ -1,9 +1,11 @@
-package state
+package explain
 
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -18,10 +20,10 @@ const (
 )
 
 // Attention returns the items that need a user's attention at the given time (Unix milliseconds), newest first.
-func (v *View) Attention(w *Watch, now int64) []wire.Attention {
-	items := v.failedJobs(w, now)
+func Attention(v *state.View, w *state.Watch, now int64) []wire.Attention {
+	items := failedJobs(v, w, now)
 	for _, m := range v.Models(w) {
-		versionItem, ok := v.versionAttention(w, m)
+		versionItem, ok := versionAttention(v, w, m)
 		if !ok {
 			continue
 		}
@@ -35,19 +37,19 @@ func (v *View) Attention(w *Watch, now int64) []wire.Attention {
 
 // failedJobs returns an item for each job name whose newest failed job needs attention. That job needs no attention if
 // it was dismissed, ended more than failureAge ago, or has a later run (see hasLaterRun).
-func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
+func failedJobs(v *state.View, w *state.Watch, now int64) []wire.Attention {
 	items := []wire.Attention{}
 	seenNames := map[string]bool{}
-	for _, j := range v.JobsWith(w, JobFilter{Status: wire.Failed}, maxFailures) {
+	for _, j := range v.JobsWith(w, state.JobFilter{Status: wire.Failed}, maxFailures) {
 		if seenNames[j.Name] || j.Role == wire.Benchmark {
 			continue
 		}
 		seenNames[j.Name] = true
-		if j.Marks.Dismissed || now-j.Ended > failureAge || v.hasLaterRun(w, j) {
+		if j.Marks.Dismissed || now-j.Ended > failureAge || hasLaterRun(v, w, j) {
 			continue
 		}
 
-		item := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: v.ShortenGates(j.ID, j.Reason), Since: j.Ended}
+		item := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: ShortenGates(v, j.ID, j.Reason), Since: j.Ended}
 		failedAtGate := slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool { return s.Cause == wire.CauseGate })
 		if failedAtGate {
 			item.Kind = wire.JobRefused
@@ -60,7 +62,7 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 
 // hasLaterRun reports whether a job with the same name was submitted after j and was not stopped. It examines only the
 // newest maxLaterRuns jobs of that name.
-func (v *View) hasLaterRun(w *Watch, j *wire.Job) bool {
+func hasLaterRun(v *state.View, w *state.Watch, j *wire.Job) bool {
 	runs := v.JobsNamed(w, j.Name, maxLaterRuns)
 	return slices.ContainsFunc(runs, func(run *wire.Job) bool {
 		return run.CreateIndex > j.CreateIndex && run.Status != wire.Stopped
@@ -70,7 +72,7 @@ func (v *View) hasLaterRun(w *Watch, j *wire.Job) bool {
 // versionAttention reports whether a model's newest pipeline version needs attention, and why. A version needs
 // attention if its job has finished but the version has not reached production. The item's kind tells whether the
 // version is ready to be promoted, cannot be promoted automatically, or was rolled back automatically.
-func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) {
+func versionAttention(v *state.View, w *state.Watch, m *wire.Model) (wire.Attention, bool) {
 	version, ok := v.Version(w, m.Name, m.LastTrained())
 	if !ok || version.Stage == wire.Production || version.Stage == wire.Archived {
 		return wire.Attention{}, false
@@ -108,7 +110,7 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	case earlierRollback != nil:
 		item.Kind = wire.NotPromoted
 		item.Reason = earlierRollback.Message
-	case v.wasOlderRun(j.ID):
+	case slices.ContainsFunc(v.Stages(nil, j.ID), gaveWayToLaterRun):
 		return wire.Attention{}, false // a later run has released its version
 	case version.Starter:
 		return wire.Attention{}, false // it has no gates, and a failed deployment fails its job
@@ -124,7 +126,8 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 		item.Reason = evaluation.SummarizeFailedGates()
 	case evaluation.Baseline != m.Production:
 		item.Kind = wire.NotPromoted
-		item.Reason = "it was compared with " + describeVersion(evaluation.Baseline) + ", but production now has " + describeVersion(m.Production)
+		item.Reason = "it was compared with " + describeVersion(evaluation.Baseline) +
+			", but production now has " + describeVersion(m.Production)
 	case deployed && d.Next != 0:
 		item.Kind = wire.NotPromoted
 		item.Reason = describeVersion(d.Next) + " is being rolled out"
@@ -132,10 +135,14 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	return item, true
 }
 
-// ActiveJobs lists the running jobs and then the pending jobs, each newest first. It excludes serve jobs.
-func (v *View) ActiveJobs(w *Watch) []*wire.Job {
-	jobs := v.JobsWith(w, JobFilter{Status: wire.Running}, 0)
-	pending := v.JobsWith(w, JobFilter{Status: wire.Pending}, 0)
-	jobs = append(jobs, pending...)
-	return slices.DeleteFunc(jobs, func(j *wire.Job) bool { return j.Kind == string(stagekind.Serve) })
+func gaveWayToLaterRun(s *wire.Stage) bool {
+	return s.Kind == stagekind.Promote && wire.DecodeResult(s.Result).OlderRun
+}
+
+// describeVersion names a version. Package state has its own wording, which is stored and so must not change.
+func describeVersion(version int) string {
+	if version == 0 {
+		return "no version"
+	}
+	return "version " + strconv.Itoa(version)
 }

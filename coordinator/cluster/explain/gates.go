@@ -1,19 +1,26 @@
-package state
+package explain
 
 import (
 	"strings"
 
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/phrase"
 )
 
+// EvaluationReader is the subset of state.View that ShortenGates needs.
+type EvaluationReader interface {
+	Evaluation(w *state.Watch, id string) (*wire.Evaluation, bool)
+}
+
 // ShortenGates replaces the details of a job's failed gates in a reason with their summaries. Reasons that were stored below
 // featurelevel.GateSummaries quote the details.
-func (v *View) ShortenGates(job, reason string) string {
+func ShortenGates(v EvaluationReader, job, reason string) string {
 	if reason == "" {
 		return ""
 	}
-	e, ok := v.Evaluation(nil, job+"/"+evaluateStage)
+	e, ok := v.Evaluation(nil, job+"/"+string(stagekind.Evaluate))
 	if !ok {
 		return reason
 	}
