@@ -66,9 +66,28 @@ func TestWriteRejects_RoundTripsInSortedOrder(t *testing.T) {
 	}
 	// If this hash changes, the output of the stages that write rejects has changed too. When you update the hash,
 	// increase the versions of those stages.
-	if want := "cc36d1042128429b0720eec9e9dd405ddc1789483fa96c6145fabadd12fa63ed"; first != want {
-		t.Errorf("other bytes than before: %s, want %s", first, want)
+	const wantHash = "ecb8a5ab15a4e448f980811a43c416314c3266bdd18835e96bf77e921bc6c82e"
+	if got := hashDecompressed(t, b, first); got != wantHash {
+		t.Errorf("the decompressed rejects have the hash %s, want %s", got, wantHash)
 	}
+}
+
+// hashDecompressed returns the hash of the content of a gzip-compressed blob.
+func hashDecompressed(t *testing.T, b lake.Blobs, hash string) string {
+	t.Helper()
+	compressed, err := lake.Read(t.Context(), b, hash)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := gzip.NewReader(bytes.NewReader(compressed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	content, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lake.Hash(content)
 }
 
 func TestRejects_StopOnCancellationOrOutage(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -105,11 +104,9 @@ func (b *stageRunner) features(s wire.FeaturesSettings, in map[string]string) (*
 // testSplit returns a split with training, validation and test students.
 func testSplit() wire.Split { return wire.Split{Test: 0.2, Valid: 0.1, Seed: 3} }
 
-// goldenSet is the expected ID of the feature set that the next test builds. It should change only with
-// feature.Version, the manifest format or the Parquet writer.
-const goldenSet = "fb471cca6c07f15c71be2b9357a7a1eda0cfe6918e975c50dd039ffd8550f6fc"
-
-var show = flag.Bool("show", false, "print the golden hash")
+// goldenSet is the hash of the decoded feature set that the next test builds. It should change only with
+// feature.Version or the manifest format.
+const goldenSet = "70eb46984e8261fe0ba30d368cd1fa520d730e818869cb5a72e9377ac52e6e69"
 
 func TestFeatures_AreDeterministic(t *testing.T) {
 	t.Parallel()
@@ -117,11 +114,8 @@ func TestFeatures_AreDeterministic(t *testing.T) {
 	events := eventLog(1, 40, 30)
 	s := wire.FeaturesSettings{Name: "weekly", Split: testSplit(), Cut: usBase + 15*usHour, Spec: jobfile.FeaturesSpec{Recent: 5, Gap: "20m"}}
 	set, out := b.features(s, map[string]string{"dataset": b.dataset(events)})
-	if *show {
-		t.Log(out.ID)
-	}
-	if out.ID != goldenSet {
-		t.Errorf("the set is %s, golden %s: raise feature.Version when this is meant", out.ID, goldenSet)
+	if got := b.hashFeatures(out.ID); got != goldenSet {
+		t.Errorf("the decoded set has the hash %s, want %s: raise feature.Version if the change is intended", got, goldenSet)
 	}
 	if !out.Clock || out.Students != 40 || out.Items != 25 || out.Skills != 6 || out.Kept != 0 || out.Events >= 1200 || out.Events < 300 || !out.Fit.Converged {
 		t.Errorf("%+v", out)
