@@ -19,20 +19,25 @@ type differenceFinder struct {
 	outcome
 }
 
-// storeDifference stores the output "difference" of a reproduction whose source has changed since, and returns its hash.
+// storeDifference stores the output "difference" of a reproduction whose source has changed since, and adds it to outputs.
 // The output has the location of the first changed row, and its old and new values. The compare stage decides whether
-// the change matters, because the model may have been trained on only some of the events.
-func storeDifference(ctx context.Context, c *config, o outcome) (hash string, err error) {
+// the change matters, because the model may have been trained on only some of the events. There is no output
+// if the events are equal.
+func storeDifference(ctx context.Context, c *config, o outcome, outputs map[string]string) error {
 	c.env.Progress(wire.Progress{Message: "looking for what has changed in " + c.name()})
 	removed, added, err := lake.Differences(ctx, c.env.Blobs, c.recorded.Dataset, o.dataset.id)
 	if err != nil {
-		return "", fmt.Errorf("compare extractions: %w", err)
+		return fmt.Errorf("compare extractions: %w", err)
+	}
+	if len(removed)+len(added) == 0 {
+		return nil
 	}
 	difference, err := differenceFinder{c, o}.firstChange(ctx, removed, added)
 	if err != nil {
-		return "", err
+		return err
 	}
-	return lake.Write(ctx, c.env.Blobs, []byte(c.redactor.Text(difference.Error())))
+	outputs["difference"], err = lake.Write(ctx, c.env.Blobs, []byte(c.redactor.Text(difference.Error())))
+	return err
 }
 
 // firstChange describes the first row, in source order, that now yields a different event. If there is no such row, it

@@ -64,3 +64,38 @@ func TestExtract_ReproducesDatasetFromRecordedPositions(t *testing.T) {
 		t.Errorf("without a record: %v", err)
 	}
 }
+
+// A dataset of another release can have another ID for the same events.
+func TestExtract_ReportsNoDifferenceForEqualEvents(t *testing.T) {
+	t.Parallel()
+	b := newStageRunner(t)
+	ctx := t.Context()
+	s := wire.ExtractSettings{ImportSettings: importSettings()}
+	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
+	events := b.put("user,problem,skill,correct,time\nann,p1,s1,1,1\nann,p2,s2,0,2\n")
+	first, err := b.run(stagekind.Extract, s, map[string]string{"events": events})
+	if err != nil {
+		t.Fatal(err)
+	}
+	recorded, err := lake.ReadExtraction(ctx, b.env.Blobs, first.Outputs["extraction"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	manifest, err := lake.Read(ctx, b.env.Blobs, recorded.Dataset)
+	if err != nil {
+		t.Fatal(err)
+	}
+	recorded.Dataset = b.put(string(manifest) + " ")
+	hash, err := lake.WriteExtraction(ctx, b.env.Blobs, recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	again, err := b.run(stagekind.Extract, s, map[string]string{"events": events, "recorded": hash})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := again.Outputs["difference"]; got != "" {
+		t.Errorf("the reproduction has the output difference = %s, want none", got)
+	}
+}
