@@ -10,7 +10,7 @@ import (
 )
 
 // The Arrow library checks a page's estimated size after every checkRows rows, and ends the page once the estimate
-// reaches pageBytes. These values must not change, because different page boundaries would change dataset IDs.
+// reaches pageBytes. eventFile uses the same values, so that tests can compare its files with the library's.
 const (
 	pageBytes = 1 << 20
 	checkRows = 1 << 10

@@ -113,7 +113,7 @@ func maxDictionaryGrowth(e *arrivedEvent) int {
 }
 
 // makeRoom starts a new row group if e would make a dictionary reach the limit, and tightens f.dictionaryBound. The check
-// must be exact, because an unnecessary row group would change the dataset's ID.
+// is exact, so that a file whose dictionaries fit gets no extra row group.
 func (f *eventFile) makeRoom(e *arrivedEvent) {
 	g := f.last
 	largest := max(

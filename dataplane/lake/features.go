@@ -9,8 +9,8 @@ import (
 	"cohort/dataplane"
 )
 
-// FeatureSet is the manifest of a set of feature tables. The hash of its JSON is its ID. The manifest depends only on
-// content and settings, so the same dataset, settings and cut always give the same ID.
+// FeatureSet is the manifest of a set of feature tables. The hash of its JSON is its ID. One binary gives the same
+// dataset, settings and cut the same ID. A release with another compressor may give them another ID.
 type FeatureSet struct {
 	Version  int             `json:"version"`
 	Code     int             `json:"code"` // version of the code that computed the features

@@ -75,7 +75,7 @@ func sortSimultaneous(rows []arrivedEvent, bySubmission bool) {
 }
 
 // compareSubmissions orders two otherwise equal events by submission, if they are separate answers. Duplicate records
-// of one answer are not ordered: that would change which record an import keeps, and so the IDs of existing datasets.
+// of one answer are not ordered: that would change which record an import keeps, and so the events of existing datasets.
 func compareSubmissions(a, b *arrivedEvent) int {
 	if _, identified := a.AnswerKey(); identified {
 		return 0

@@ -55,10 +55,10 @@ func parquetSchema(columns []TableColumn) (*schema.GroupNode, error) {
 // same rows would produce different files. Parquet stores a page's size as an int32, so the limit cannot be higher.
 const dictionaryBytes = math.MaxInt32
 
-// zstdLevel is the compression level. It must not change, because that would change the files and the dataset IDs.
+// zstdLevel is the compression level.
 const zstdLevel = 3
 
-// writerProperties returns all settings that affect the bytes of a file. They are fixed, since the hash of a dataset depends on them.
+// writerProperties returns all settings that affect the bytes of a file.
 func writerProperties(more ...parquet.WriterProperty) *parquet.WriterProperties {
 	return parquet.NewWriterProperties(append([]parquet.WriterProperty{
 		parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCompressionLevel(zstdLevel), parquet.WithCreatedBy("cohort"),
@@ -117,7 +117,7 @@ func writeRowGroup(g file.SerialRowGroupWriter, t *dataplane.Table, from, to int
 }
 
 // writeTexts writes the rows [from, to) of a string column. If all strings of the column are empty, the library writes
-// no minimum and maximum statistics. This must not change, because the file's hash depends on it.
+// no minimum and maximum statistics. eventFile does the same.
 func writeTexts(w *file.ByteArrayColumnChunkWriter, column []string, from, to int) error {
 	hasValue := slices.ContainsFunc(column, func(text string) bool { return text != "" })
 	for batch := range slices.Chunk(column[from:to], checkRows) {

@@ -13,7 +13,7 @@ import (
 	"cohort/dataplane/table/decode"
 )
 
-// WriteArchive writes a zip archive of the files that fill adds. The same files always produce the same bytes.
+// WriteArchive writes a zip archive of the files that fill adds. In one release, the same files produce the same bytes.
 func WriteArchive(to io.Writer, fill func(*zip.Writer) error) error {
 	compressor, err := flate.NewWriter(nil, flate.BestSpeed)
 	if err != nil {
