@@ -83,6 +83,11 @@ func TestErasureCertificate_IsVerifiedByRetraining(t *testing.T) {
 	}
 	file, keys := certificateOf(t, wire.CleanedModel{Model: "dkt", Current: &current})
 	cohort(t, "", nil, "student", "certificate", "verify", file, "--key", keys, "--data", events).expect(t, 0, "")
+	later := current
+	later.ReadingLevel = wire.FeatureLevel + 1
+	laterFile, laterKeys := certificateOf(t, wire.CleanedModel{Model: "dkt", Current: &later})
+	o := cohort(t, "", nil, "student", "certificate", "verify", laterFile, "--key", laterKeys, "--data", events)
+	o.expect(t, 1, "the certificate's reading_level")
 	// This certificate claims one student fewer than the file has, as if the file still contained the erased student.
 	// Verification must fail on the counts, even though the weights match.
 	current.Students, current.Events = 59, 695
@@ -98,7 +103,7 @@ func TestErasureCertificate_IsVerifiedByRetraining(t *testing.T) {
 	if err := os.WriteFile(fewer, []byte(strings.Join(rows[:len(rows)-100], "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o := cohort(t, "", nil, "student", "certificate", "verify", file, "--key", keys, "--data", fewer)
+	o = cohort(t, "", nil, "student", "certificate", "verify", file, "--key", keys, "--data", fewer)
 	o.expect(t, 1, "the certified weights are sha256:"+hashOf(t, made))
 }
 

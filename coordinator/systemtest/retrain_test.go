@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
@@ -161,6 +162,9 @@ func (h *trainer) checkCertificate(student, old, current string) {
 	if err != nil || !c.IsOf(student) || c.IsOf("8") || len(c.Models) != 1 || len(c.Models[0].Forgotten) != 1 || c.Models[0].Forgotten[0].WeightsHash != old ||
 		c.Models[0].Current == nil || c.Models[0].Current.WeightsHash != current || c.Models[0].Current.Students != 59 {
 		h.t.Fatalf("%+v, %v", c, err)
+	}
+	if got, want := c.Models[0].Current.ReadingLevel, featurelevel.MissingMarkers; got != want {
+		h.t.Errorf("reading level = %d, want %d", got, want)
 	}
 	for k := range signed.Certificate {
 		altered := signed

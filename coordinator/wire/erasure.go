@@ -80,6 +80,9 @@ type CurrentVersion struct {
 	Students    int64  `json:"students"`
 	Mask        string `json:"mask"` // fingerprint of the mask key
 	JobFile     string `json:"job_file"`
+	// ReadingLevel is the feature level by whose rules the training data was read. It is absent if the version's extraction is lost,
+	// and in the certificates of releases before 1.31.
+	ReadingLevel int `json:"reading_level,omitempty"`
 	// OthersErased is the number of other students who were erased after the training. Reproducing the weights needs their answers.
 	OthersErased int `json:"others_erased,omitempty"`
 }

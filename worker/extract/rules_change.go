@@ -38,7 +38,7 @@ type rulesCheck struct {
 // extractAndCompareRules is extract, with a warning if a correction of the reading rules affects the pipeline's data.
 func extractAndCompareRules(ctx context.Context, q request) (wire.TaskResult, error) {
 	r, err := extractDataset(ctx, q)
-	if err != nil || r.Skip != "" || q.a.Stage.Inputs["recorded"] != "" {
+	if err != nil || r.Skip != "" || q.repeatsTraining() {
 		return r, err
 	}
 	c := &rulesCheck{request: q, result: &r}

@@ -88,7 +88,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	if err != nil {
 		return t, err
 	}
-	submitted, err := api.SubmitJob(ctx, wire.SubmitRequest{Spec: text, Reproduces: true})
+	submitted, err := api.SubmitJob(ctx, wire.SubmitRequest{Spec: text, Reproduces: true, ReadingLevel: m.Current.ReadingLevel})
 	if err != nil {
 		return t, err
 	}

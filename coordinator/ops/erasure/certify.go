@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/retrain"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -111,8 +112,27 @@ func (s *Service) describeVersion(ctx context.Context, v *state.View, version *w
 	if err != nil {
 		return nil, err
 	}
+	level, err := findReadingLevel(ctx, s.Blobs, v.ExtractionOf(version, m.Extraction))
+	if err != nil {
+		return nil, fmt.Errorf("read the extraction of %s@%d: %w", version.Model, version.Version, err)
+	}
 	return &wire.CurrentVersion{
-		Version: version.Version, WeightsHash: version.WeightsHash, Dataset: m.Dataset,
+		Version: version.Version, WeightsHash: version.WeightsHash, Dataset: m.Dataset, ReadingLevel: level,
 		Events: data.Events, Students: data.Students, Mask: data.Mask, JobFile: text, OthersErased: countErasedStudents(version),
 	}, nil
+}
+
+// findReadingLevel returns the value of wire.CurrentVersion.ReadingLevel. A lost extraction does not delay a certificate.
+func findReadingLevel(ctx context.Context, blobs lake.Blobs, extraction string) (int, error) {
+	if !lake.ValidHash(extraction) {
+		return 0, nil
+	}
+	e, err := lake.ReadExtraction(ctx, blobs, extraction)
+	if isGone(err) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, err
+	}
+	return stagekind.LevelOf(stagekind.Extract, e.Rules), nil
 }

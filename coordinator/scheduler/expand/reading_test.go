@@ -1,6 +1,7 @@
 package expand_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -29,6 +30,7 @@ func TestCheckUnmaskedStudent_RefusesTheStudentsColumn(t *testing.T) {
 		"joined":             {file: lakeFile("new", "email + problem_id"), wantRefusal: true},
 		"another spelling":   {file: lakeFile("new", "problem_id + E-Mail"), wantRefusal: true},
 		"other columns":      {file: lakeFile("new", "problem_id + order_id")},
+		"a certified job":    {file: lakeFile("new", "email + problem_id"), run: expand.Run{Reproduces: true}},
 		"an earlier reading": {file: lakeFile("new", "email + problem_id"), run: expand.Run{EarlierReading: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -74,6 +76,46 @@ func TestCheckUnmaskedStudent_AcceptsEveryPreset(t *testing.T) {
 		file := "name: new\nkind: import\ndata: {events: log.csv, preset: " + name + "}\n"
 		if err := expand.CheckUnmaskedStudent(mustExpand(t, file, run), run); err != nil {
 			t.Errorf("the preset %s is refused: %v", name, err)
+		}
+	}
+}
+
+func certifiedFile() string {
+	return "name: p\nkind: pipeline\ndata: {events: sha256:" + strings.Repeat("a", 64) + "}\n"
+}
+
+func TestSubmit_PassesTheCertifiedRulesToTheExtraction(t *testing.T) {
+	const level = featurelevel.CertifiedRules
+	for name, c := range map[string]struct {
+		run       expand.Run
+		wantLevel int
+	}{
+		"certified level":    {run: expand.Run{Level: level, Reproduces: true, ReadingLevel: level}, wantLevel: level},
+		"old certificate":    {run: expand.Run{Level: level, Reproduces: true}, wantLevel: featurelevel.StrictReading},
+		"ordinary job":       {run: expand.Run{Level: level, ReadingLevel: level}},
+		"unfinished upgrade": {run: expand.Run{Level: level - 1, Reproduces: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, err := expand.Submit(certifiedFile(), c.run)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var set wire.ExtractSettings
+			if err := json.Unmarshal(s.Stages[0].Settings, &set); err != nil {
+				t.Fatal(err)
+			}
+			if want := stagekind.VersionAt(stagekind.Extract, c.wantLevel); set.CertifiedRules != want {
+				t.Errorf("certified rules = %d, want %d", set.CertifiedRules, want)
+			}
+		})
+	}
+}
+
+func TestSubmit_RefusesAnUnknownReadingLevel(t *testing.T) {
+	for _, level := range []int{-1, wire.FeatureLevel + 1} {
+		_, err := expand.Submit(certifiedFile(), expand.Run{Level: wire.FeatureLevel, Reproduces: true, ReadingLevel: level})
+		if !strings.Contains(fmt.Sprint(err), "reading_level") {
+			t.Errorf("level %d: error = %v, want a refusal that names reading_level", level, err)
 		}
 	}
 }
