@@ -21,18 +21,6 @@ func TestWithSupportedCode_RaisesOnlyOutdatedStages(t *testing.T) {
 	}
 }
 
-func TestWithSupportedCode_KeepsTheEarlierReadingRules(t *testing.T) {
-	for _, kind := range []stagekind.Kind{stagekind.Import, stagekind.Extract} {
-		want := stagekind.VersionAt(kind, featurelevel.StrictReading-1)
-		for _, stored := range []int{want - 1, want} {
-			a := withSupportedCode(wire.Assignment{Stage: wire.Stage{Kind: kind, Code: stored}})
-			if got := a.Stage.CodeVersion(); got != want {
-				t.Errorf("version that runs a stage %s of version %d = %d, want %d", kind, stored, got, want)
-			}
-		}
-	}
-}
-
 func TestRunTask_WaitsForItsCleanups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster()

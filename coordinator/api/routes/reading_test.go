@@ -9,71 +9,49 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-func TestScheduleAPI_KeepsTheReadingRulesUntilTheFileChanges(t *testing.T) {
-	const (
-		start = `{name: nightly, kind: features, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}, `
-		leaky = start + `data: {columns: {id: user_id + problem_id}}}`
-		sound = start + `data: {columns: {id: problem_id, id_unique: false}}}`
-	)
+const leakySchedule = `{name: nightly, kind: features, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}, ` +
+	`data: {columns: {id: user_id + problem_id}}}`
+
+func TestScheduleAPI_RunsAnOldScheduleByTheCurrentRules(t *testing.T) {
 	b := newBench(t)
 	b.ready()
-	ctx := t.Context()
-	expectVersionOfRun := func(level int) {
-		t.Helper()
-		run, err := b.api.TriggerSchedule(ctx, "nightly")
-		if err != nil {
-			t.Fatal(err)
-		}
-		extract, _ := b.state.Read().Stage(nil, run.ID, "extract")
-		if want := stagekind.VersionAt(stagekind.Extract, level); extract.Code != want {
-			t.Errorf("version of the extraction = %d, want %d", extract.Code, want)
-		}
-		b.must(wire.CmdStopJob, wire.StopJob{Job: run.ID})
-	}
-	if _, err := b.api.Submit(ctx, leaky); code(err) != wire.CodeInvalid {
-		t.Errorf("new job: error = %v, want %s", err, wire.CodeInvalid)
-	}
-	stored := wire.Schedule{Name: "nightly", Kind: "features", Spec: leaky, When: jobfile.ScheduleSpec{Cron: "@yearly"}.Filled()}
+	stored := wire.Schedule{Name: "nightly", Kind: "features", Spec: leakySchedule, When: jobfile.ScheduleSpec{Cron: "@yearly"}.Filled()}
 	b.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: stored})
-	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: leaky}); err != nil {
-		t.Fatalf("unchanged file: %v", err)
-	}
-	expectVersionOfRun(featurelevel.StrictReading - 1)
 
-	if _, err := b.api.PutSchedule(ctx, wire.ScheduleRequest{Spec: sound}); err != nil {
+	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: leakySchedule}); code(err) != wire.CodeInvalid {
+		t.Errorf("unchanged file: error = %v, want %s", err, wire.CodeInvalid)
+	}
+	run, err := b.api.TriggerSchedule(t.Context(), "nightly")
+	if err != nil {
 		t.Fatal(err)
 	}
-	expectVersionOfRun(wire.FeatureLevel)
-	if _, err := b.api.SubmitJob(ctx, wire.SubmitRequest{Spec: leaky, Reproduces: true}); err != nil {
-		t.Errorf("certified job: %v", err)
+	extract, _ := b.state.Read().Stage(nil, run.ID, "extract")
+	if want := stagekind.VersionAt(stagekind.Extract, wire.FeatureLevel); extract.Code != want {
+		t.Errorf("version of the extraction = %d, want %d", extract.Code, want)
 	}
 }
 
-// Earlier clients have written out the defaults that a dkt job now leaves open.
-func TestScheduleAPI_KeepsTheReadingRulesOfAnUnchangedDKTFile(t *testing.T) {
-	const file = `{name: nightly, kind: pipeline, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}, model: {kind: dkt}}`
-	spec, err := jobfile.ParseSpec("job.yaml", []byte(file))
-	if err != nil {
-		t.Fatal(err)
+func TestScheduleAPI_MarksAScheduleOnlyUntilTheUpgradeIsFinished(t *testing.T) {
+	const file = `{name: nightly, kind: features, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}}`
+	for level, want := range map[int]bool{featurelevel.UnmarkedSchedules - 1: true, featurelevel.UnmarkedSchedules: false} {
+		b := newStartingBench(t)
+		b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
+		if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: file}); err != nil {
+			t.Fatal(err)
+		}
+		if s, _ := b.state.Read().Schedule(nil, "nightly"); s.StrictReading != want {
+			t.Errorf("level %d: strict_reading = %t, want %t", level, s.StrictReading, want)
+		}
 	}
-	earlier, err := spec.WithoutOpenKeys().Text()
-	if err != nil {
-		t.Fatal(err)
-	}
-	current, err := spec.Text()
-	if err != nil {
-		t.Fatal(err)
-	}
+}
+
+func TestJobAPI_AcceptsTheStudentInTheIDOnlyOfACertifiedJob(t *testing.T) {
 	b := newBench(t)
 	b.ready()
-	stored := wire.Schedule{Name: "nightly", Kind: "pipeline", Spec: earlier, When: spec.Schedule.Filled()}
-	b.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: stored})
-
-	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: current}); err != nil {
-		t.Fatal(err)
+	if _, err := b.api.Submit(t.Context(), leakySchedule); code(err) != wire.CodeInvalid {
+		t.Errorf("new job: error = %v, want %s", err, wire.CodeInvalid)
 	}
-
-	if s, _ := b.state.Read().Schedule(nil, "nightly"); s.StrictReading {
-		t.Error("the schedule reads strictly, want the earlier reading rules")
+	if _, err := b.api.SubmitJob(t.Context(), wire.SubmitRequest{Spec: leakySchedule, Reproduces: true}); err != nil {
+		t.Errorf("certified job: %v", err)
 	}
 }

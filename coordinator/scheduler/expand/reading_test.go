@@ -27,11 +27,10 @@ func TestCheckUnmaskedStudent_RefusesTheStudentsColumn(t *testing.T) {
 		run         expand.Run
 		wantRefusal bool
 	}{
-		"joined":             {file: lakeFile("new", "email + problem_id"), wantRefusal: true},
-		"another spelling":   {file: lakeFile("new", "problem_id + E-Mail"), wantRefusal: true},
-		"other columns":      {file: lakeFile("new", "problem_id + order_id")},
-		"a certified job":    {file: lakeFile("new", "email + problem_id"), run: expand.Run{Reproduces: true}},
-		"an earlier reading": {file: lakeFile("new", "email + problem_id"), run: expand.Run{EarlierReading: true}},
+		"joined":           {file: lakeFile("new", "email + problem_id"), wantRefusal: true},
+		"another spelling": {file: lakeFile("new", "problem_id + E-Mail"), wantRefusal: true},
+		"other columns":    {file: lakeFile("new", "problem_id + order_id")},
+		"a certified job":  {file: lakeFile("new", "email + problem_id"), run: expand.Run{Reproduces: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.run.Level = wire.FeatureLevel
@@ -116,15 +115,6 @@ func TestSubmit_RefusesAnUnknownReadingLevel(t *testing.T) {
 		_, err := expand.Submit(certifiedFile(), expand.Run{Level: wire.FeatureLevel, Reproduces: true, ReadingLevel: level})
 		if !strings.Contains(fmt.Sprint(err), "reading_level") {
 			t.Errorf("level %d: error = %v, want a refusal that names reading_level", level, err)
-		}
-	}
-}
-
-func TestEarlierReading_KeepsTheEarlierVersionOfTheExtraction(t *testing.T) {
-	for isEarlier, level := range map[bool]int{true: featurelevel.StrictReading - 1, false: wire.FeatureLevel} {
-		extract := mustExpand(t, lakeFile("p", "id"), expand.Run{EarlierReading: isEarlier}).Stages[0]
-		if want := stagekind.VersionAt(stagekind.Extract, level); extract.Version != want {
-			t.Errorf("EarlierReading = %t: version = %d, want %d", isEarlier, extract.Version, want)
 		}
 	}
 }

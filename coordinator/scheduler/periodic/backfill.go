@@ -68,7 +68,6 @@ func stepBackfill(run expand.Run, b *wire.Backfill) (wire.StepBackfill, bool) {
 	run.At = c.At
 	run.Backfill = true
 	if s, ok := v.Schedule(nil, b.Schedule); ok {
-		run.EarlierReading = !s.StrictReading
 		run.ScheduleMask = s.MaskKey
 	}
 	c.Job, c.Stages, err = expandJob(backfillJob(b, c.At), run)
