@@ -22,7 +22,7 @@ var oldLevelReaders = map[string]string{
 	"coordinator/wire/number.go":              "the table of commands describes old logs",
 	"coordinator/wire/version.go":             "the oldest stored stages and workers have no version",
 	"coordinator/wire/starter.go":             "an old evaluation against the starter model was judged by other gates",
-	"coordinator/wire/gpu.go":                 "Apply chooses a stage's kind of GPU by this rule",
+	"coordinator/wire/gpu.go":                 "Apply asks which workers can run a stage that has crashed a worker",
 	"coordinator/scheduler/expand/reading.go": "old certificates do not name their reading rules",
 	"dataplane/table/schema/rules.go":         "it names the reading rules that extractions store",
 	"worker/extract/levels.go":                "the comparison of reading rules runs earlier versions of the stage",

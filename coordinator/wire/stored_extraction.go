@@ -2,8 +2,8 @@ package wire
 
 import "encoding/json"
 
-// StoredExtraction describes the stored answers that a run continues. They may be the only copy. From feature level 27, a worker
-// builds on no other extraction. Below that level, it is the newest extraction of the jobs with one name, whatever their settings.
+// StoredExtraction describes the stored answers that a run continues. They may be the only copy. A worker builds on no other
+// extraction.
 type StoredExtraction struct {
 	Hash     string          `json:"hash"`
 	Settings json.RawMessage `json:"settings,omitempty"` // its ExtractSettings; empty if its job was deleted

@@ -14,6 +14,7 @@ func benchmarkJob(id, input string) wire.SubmitJob {
 	extract := sourced()
 	extract.Line = ""
 	extract.Version = 0
+	extract.Settings = []byte(`{"source":{"kind":"kafka"}}`)
 	job := wire.Job{ID: id, Name: "p" + wire.BenchmarkSuffix, Role: wire.Benchmark}
 	return wire.SubmitJob{Job: job, Stages: []wire.Stage{extract, divisibleValidation()}, Input: input}
 }
@@ -33,6 +34,7 @@ func benchmarkLog(t *testing.T) *log {
 
 func TestBenchmark_ReadsStoredAnswersOfItsPipeline(t *testing.T) {
 	l := benchmarkLog(t)
+	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.Oldest})
 	l.place(false, on("read/extract/0", "a"))
 	got := l.s.Read().Assignments(nil, "a", "s-a")[0].Stored
 	want := hashOf("extraction of p")

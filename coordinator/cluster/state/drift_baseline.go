@@ -72,7 +72,7 @@ func (v *View) baselineExclusions(s *wire.Stage) map[string]int64 {
 
 // repeatsExport returns the value of wire.Assignment.RepeatsExport. Another source, such as a sample, may have any size.
 func (v *View) repeatsExport(s *wire.Stage) bool {
-	if s.Kind != stagekind.Validate || v.Level() < featurelevel.CutExports {
+	if s.Kind != stagekind.Validate {
 		return false
 	}
 	baseline := v.latestResult(s.Line)

@@ -111,7 +111,7 @@ func renamedLog(t *testing.T, level int) *log {
 
 func TestRename_ContinuesTheFeedingPipeline(t *testing.T) {
 	const filter = "data: {filter: [{column: kind, keep: [quiz]}]}"
-	from := func(job, feeder string) continuation { return continuation{job, job, job, feeder} }
+	from := func(job, feeder string) continuation { return continuation{Base: job, Baseline: job, Feeder: feeder} }
 	for name, c := range map[string]struct {
 		prepare func(*log)
 		run     fedRun
@@ -120,16 +120,16 @@ func TestRename_ContinuesTheFeedingPipeline(t *testing.T) {
 		"renamed":       {want: from("old-1", "new")},
 		"lost answers":  {run: fedRun{lost: 1}, want: from("old-1", "old")},
 		"experiment":    {run: fedRun{experiment: true}, want: from("old-1", "old")},
-		"backfill":      {run: fedRun{backfill: true}, want: continuation{Stored: "old-1", Feeder: "old"}},
-		"new filter":    {run: fedRun{keys: filter}, want: continuation{Stored: "old-1", Baseline: "old-1", Feeder: "new"}},
-		"fresh":         {run: fedRun{keys: "fresh: true", lost: 1}, want: continuation{Stored: "old-1", Baseline: "old-1", Feeder: "old"}},
+		"backfill":      {run: fedRun{backfill: true}, want: continuation{Feeder: "old"}},
+		"new filter":    {run: fedRun{keys: filter}, want: continuation{Baseline: "old-1", Feeder: "new"}},
+		"fresh":         {run: fedRun{keys: "fresh: true", lost: 1}, want: continuation{Baseline: "old-1", Feeder: "old"}},
 		"other mask":    {run: fedRun{keys: "mask: {key: 'env:OTHER'}"}, want: from("", "old")},
 		"other columns": {run: fedRun{keys: "data: {columns: {correct: passed}}"}, want: from("", "old")},
 		"no schedule":   {prepare: func(l *log) { l.scheduleOnly() }, want: from("old-1", "old")},
 		"two schedules": {prepare: func(l *log) { l.scheduleOnly("old", "new") }, want: from("old-1", "old")},
 		"after a trial of the old pipeline": {
 			prepare: func(l *log) { l.runFed(fedRun{id: "old-2", keys: filter, experiment: true}) },
-			want:    continuation{Base: "old-1", Stored: "old-1", Baseline: "old-2", Feeder: "new"},
+			want:    continuation{Base: "old-1", Baseline: "old-2", Feeder: "new"},
 		},
 		"after an outdated trial": {want: from("old-2", "new"), prepare: func(l *log) {
 			l.runFed(fedRun{id: "new-1", experiment: true})
@@ -250,7 +250,7 @@ func TestRename_ContinuesOnlyAfterTheUpgrade(t *testing.T) {
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.RenamedPipelines})
 	l.scheduleOnly("third")
 	got = l.runFed(fedRun{id: "third-1"})
-	if want := (continuation{"old-1", "old-1", "old-1", "third"}); got != want {
+	if want := (continuation{Base: "old-1", Baseline: "old-1", Feeder: "third"}); got != want {
 		t.Errorf("after the upgrade: got %+v, want %+v", got, want)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/phrase"
 )
 
@@ -32,7 +31,7 @@ func kindOf(n *wire.Node, k int) GPUKind {
 // weights of a mixed group would depend on how its members divide each batch. A running stage therefore keeps its kind. Another
 // stage gets the preferred kind that can hold its minimum. The choice ignores the load, so that it is the same for each run.
 func (v *View) GPUKindFor(w *Watch, s *wire.Stage) GPUKind {
-	if !s.UsesBF16OnGPU() || v.Level() < featurelevel.AmpereBF16 {
+	if !s.UsesBF16OnGPU() {
 		return AnyGPU
 	}
 	for task := range v.RunningTasks(s.Job, s.Name) {

@@ -90,36 +90,20 @@ func TestGPUKindFor_KeepsTheKindUntilItsTasksAreLost(t *testing.T) {
 
 func TestWaiting_SaysWhatBF16Lacks(t *testing.T) {
 	for name, c := range map[string]struct {
-		level   int
 		models  []string
 		minimum int
 		want    string
 	}{
-		"old GPU":            {featurelevel.Newest, []string{"T4"}, 1, "compute capability 8.0 or later, which bf16 requires (the best is T4"},
-		"unfinished upgrade": {featurelevel.AmpereBF16 - 1, []string{"T4", "L4"}, 1, "cohort operator upgrade finish"},
-		"mixed GPUs":         {featurelevel.Newest, []string{"L4", "A100"}, 2, "room for 2 tasks on GPUs with compute capability 8.0"},
-		"other GPUs":         {featurelevel.Newest, []string{"L4", "H100"}, 1, "only GPUs with compute capability 9.0"},
+		"old GPU":    {[]string{"T4"}, 1, "compute capability 8.0 or later, which bf16 requires (the best is T4"},
+		"mixed GPUs": {[]string{"L4", "A100"}, 2, "room for 2 tasks on GPUs with compute capability 8.0"},
+		"other GPUs": {[]string{"L4", "H100"}, 1, "only GPUs with compute capability 9.0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := logWithGPUs(t, c.level, c.models...)
+			l := logWithGPUs(t, featurelevel.Newest, c.models...)
 			l.submitBF16(c.minimum)
 			if got := l.s.Read().Waiting("j")[0].Reason; !strings.Contains(got, c.want) {
 				t.Errorf("got reason %q, want %q in it", got, c.want)
 			}
 		})
-	}
-}
-
-func TestWaiting_NamesTheOldWorkerOfAStageFromBeforeTheUpgrade(t *testing.T) {
-	l := logWithGPUs(t, featurelevel.AmpereBF16-1)
-	l.submitBF16(1)
-	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.AmpereBF16})
-	old := gpuWorker("old", "A100")
-	old.Stages[stagekind.Train] = []int{stagekind.VersionAt(stagekind.Train, featurelevel.AmpereBF16-1)}
-	l.must(wire.CmdRegisterNode, wire.RegisterNode{Node: old})
-
-	const want = "upgrade worker old"
-	if got := l.s.Read().Waiting("j")[0].Reason; !strings.Contains(got, want) {
-		t.Errorf("got reason %q, want %q in it", got, want)
 	}
 }

@@ -1,67 +1,13 @@
 package state
 
 import (
-	"path"
-	"strings"
-
 	"cohort/coordinator/cluster/feedrule"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // This file has the rules for stored answers below featurelevel.StoredRecords, where each edit of the settings starts a series.
 // Apply needs them to replay old logs.
-
-// legacyStoredExtraction returns the value of wire.Assignment.Stored for a stage.
-func (v *View) legacyStoredExtraction(s *wire.Stage) *wire.StoredExtraction {
-	if s.Kind != stagekind.Extract || v.Level() < featurelevel.KeptAnswers || v.hasAnswerSets() {
-		return nil
-	}
-	line := s.Line
-	var newest *wire.LatestResult
-	// A backfill or a benchmark asks for a base, but is in no series. It prefers the series with its settings to a later trial.
-	if j, ok := v.Job(nil, s.Job); ok && line == "" && s.Inputs[baseInput] != "" {
-		line = ExtractionSeries(strings.TrimSuffix(j.Name, wire.BenchmarkSuffix), s.Settings)
-		newest = firstRecord[wire.LatestResult](v.txn, tableLatestResults, "id", line)
-	}
-	if newest == nil && line != "" {
-		newest = v.newestExtraction(line)
-	}
-	settings := s.Settings // of the series line
-	if r := v.renameOf(s); r != nil && r.inherits && line != "" {
-		newest = r.feeder.stored
-		line = newest.Line
-		settings = r.feeder.extract.Settings
-	}
-	if newest == nil || newest.Outputs["extraction"] == "" {
-		return nil
-	}
-
-	stored := &wire.StoredExtraction{
-		Hash:    newest.Outputs["extraction"],
-		Lookup:  newest.Inputs["lookup"],
-		Discard: s.Fresh && s.Inputs[baseInput] == "", // a retry also sets Fresh, but has the input; see keepStoredAnswers
-	}
-	if newest.Line == line {
-		stored.Settings = settings
-	} else if producer, ok := v.Stage(nil, newest.Job, newest.Stage); ok {
-		stored.Settings = producer.Settings
-	}
-	return stored
-}
-
-// newestExtraction returns the newest result of all series of the job that line belongs to, or nil. Each edit of a source's
-// settings starts a series.
-func (v *View) newestExtraction(line string) (newest *wire.LatestResult) {
-	for latest := range eachRecord[wire.LatestResult](v, tableLatestResults, "id") {
-		isNewer := newest == nil || latest.ModifyIndex > newest.ModifyIndex
-		if isNewer && path.Dir(latest.Line) == path.Dir(line) {
-			newest = latest
-		}
-	}
-	return newest
-}
 
 // rename relates a run to the feeding pipeline that it continues under another name.
 type rename struct {
@@ -101,7 +47,7 @@ func (v *View) renameOf(s *wire.Stage) *rename {
 }
 
 // continueRenamed gives a renamed pipeline the feeding pipeline's drift baseline and stored answers, before a stage's inputs are
-// resolved. After an edit, only the worker can tell whether the answers fit, so legacyStoredExtraction passes them on.
+// resolved. After an edit it copies only the baseline, because only the worker could tell whether the answers fit.
 func (t *tx) continueRenamed(s *wire.Stage) {
 	r := t.view().renameOf(s)
 	if r == nil || t.view().IsBackfillRun(t.job(s.Job)) {

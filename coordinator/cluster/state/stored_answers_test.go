@@ -47,6 +47,7 @@ func TestRetryJob_FreshRunDiscardsStoredAnswersOnce(t *testing.T) {
 			}
 
 			l.must(wire.CmdRetryJob, wire.RetryJob{Job: "fresh", From: "extract"})
+			l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.Oldest}) // tasks start only after the migration
 			l.place(false, on("fresh/extract/0", "a"))
 			if got := l.s.Read().Assignments(nil, "a", "s-a")[0].Stored.Discard; got != c.wantDiscard {
 				t.Errorf("got Discard %t, want %t", got, c.wantDiscard)

@@ -235,7 +235,6 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	a.Previous = v.previousExtraction(s)
 	a.BaselineExclusions = v.baselineExclusions(s)
 	a.RepeatsExport = v.repeatsExport(s)
-	a.Stored = v.legacyStoredExtraction(s)
 	if level := v.Level(); level >= featurelevel.Safeguards {
 		a.Level = level
 	}
