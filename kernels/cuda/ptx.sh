@@ -36,7 +36,7 @@ assemble() {
 compile() {
   local name=$1 source=$2 arch=$3 version=$4
   [[ $wanted == "  " || $wanted == *" ${name%%.*} "* ]] || return 0
-  local flags=(-std=c++17 -O3 -fmad=false -I src/gpu "-arch=compute_$arch" "${@:5}") files
+  local flags=(-std=c++20 -O3 -fmad=false -I src/gpu "-arch=compute_$arch" "${@:5}") files
   "$nvcc" ${NVCC_FLAGS:-} "${flags[@]}" -ptx -MMD -MF "$made/includes" -o "$made/raw.ptx" "$source"
   files=$(grep -oE '[^ ]+\.cuh?\b' "$made/includes" | xargs realpath --relative-to=. | sort -u | xargs)
   {
