@@ -49,7 +49,6 @@ var linkedModules = map[string]string{
 	"github.com/jackc/pgservicefile":            "of the PostgreSQL client",
 	"github.com/jackc/pgx/v5":                   "events from PostgreSQL; its client needs its package of types",
 	"github.com/klauspost/compress":             "zstd",
-	"github.com/klauspost/cpuid/v2":             "of Arrow",
 	"github.com/leesper/go_rng":                 "of gorgonia",
 	"github.com/mattn/go-colorable":             "of the log of Raft",
 	"github.com/mattn/go-isatty":                "of the log of Raft",
