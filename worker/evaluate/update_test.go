@@ -1,6 +1,8 @@
 package evaluate
 
 import (
+	"bytes"
+	"encoding/json"
 	"testing"
 
 	"cohort/coordinator/stagekind"
@@ -22,6 +24,18 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 	remasked := newMaskedLog(r, "other", oldStudents, whole).dataset
 	env := r.env(0)
 	env.Shards = log
+	manifest, err := lake.ReadManifest(t.Context(), env.Blobs, log.dataset)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.MarshalIndent(manifest, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	reencoded, _, err := env.Blobs.Put(t.Context(), bytes.NewReader(text))
+	if err != nil || reencoded == log.dataset {
+		t.Fatalf("got the ID %s and the error %v, want another ID for the same events", reencoded, err)
+	}
 
 	type setup struct {
 		old    wire.ModelManifest
@@ -35,6 +49,7 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 	}{
 		"new data":          {func(*setup) {}, wire.UpdateData},
 		"same data":         {func(s *setup) { s.old.Dataset = log.dataset }, ""},
+		"other encoding":    {func(s *setup) { s.old.Dataset = reencoded }, ""},
 		"same weights":      {func(s *setup) { s.inputs["weights"] = production }, ""},
 		"other mask key":    {func(s *setup) { s.old.Dataset = remasked }, wire.UpdateRules},
 		"earlier rules":     {func(s *setup) { s.old.ConfirmsProgress = false }, wire.UpdateRules},
@@ -45,6 +60,9 @@ func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
 		"tuned rate":        {func(s *setup) { s.inputs["best"] = r.put(map[string]float64{"train.lr": 0.123}) }, wire.UpdateData},
 		"erasure":           {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset} }, ""},
 		"erasure deadline":  {func(s *setup) { s.remaining = &wire.RemainingData{Dataset: log.dataset, Deadline: 1} }, wire.UpdateErasure},
+		"erasure deadline and other encoding": {func(s *setup) {
+			s.remaining = &wire.RemainingData{Dataset: reencoded, Deadline: 1}
+		}, wire.UpdateErasure},
 		"erasure deadline, new data and same weights": {func(s *setup) {
 			s.remaining = &wire.RemainingData{Dataset: earlier, Deadline: 1}
 			s.inputs["weights"] = production
