@@ -174,7 +174,7 @@ func (v *View) JobsWith(w *Watch, f JobFilter, limit int) (found []*wire.Job) {
 		args = []any{string(f.Status)}
 	}
 
-	f.Search = strings.ToLower(f.Search)
+	f.Search = strings.ToLower(strings.TrimSpace(f.Search))
 	it := v.scanBackward(w, tableJobs, index, args...)
 	for r := it.Next(); r != nil && (limit == 0 || len(found) < limit); r = it.Next() {
 		j := r.(*wire.Job)

@@ -69,6 +69,7 @@ func TestJobsWith_AppliesFilterAndLimit(t *testing.T) {
 		{state.JobFilter{}, 0, []string{"other-3", "demo-2", "Demo-1"}},
 		{state.JobFilter{}, 2, []string{"other-3", "demo-2"}},
 		{state.JobFilter{Search: "EMO"}, 0, []string{"demo-2", "Demo-1"}},
+		{state.JobFilter{Search: " demo-2\t"}, 0, []string{"demo-2"}},
 		{state.JobFilter{Search: "demo", Status: wire.Pending}, 1, []string{"Demo-1"}},
 		{state.JobFilter{Name: "demo"}, 0, []string{"demo-2"}},
 		{state.JobFilter{Since: times["demo-2"]}, 0, []string{"other-3", "demo-2"}},

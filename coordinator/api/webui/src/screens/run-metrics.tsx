@@ -32,7 +32,7 @@ export function Metrics({ run, filter }: { run: LoggedRun; filter: string }) {
     turn,
   )
   points.current = live.value?.curves.reduce((sum, c) => sum + c.count, 0) ?? 0
-  const matching = all.filter((m) => m.key.toLowerCase().includes(filter.toLowerCase()))
+  const matching = all.filter((m) => m.key.toLowerCase().includes(filter.trim().toLowerCase()))
   return (
     <section aria-label="Metrics">
       <div class="title">
