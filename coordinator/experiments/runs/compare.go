@@ -32,6 +32,7 @@ func Compare(v *state.View, on *state.Watch, jobs []*wire.Job) wire.Comparison {
 	c.Settings = differentSettings(stored)
 	c.Effective = differentSettings(effective)
 	markIncidental(c.Effective, settings)
+	markNeutral(c.Effective, settings)
 	markSkippedDifferences(c, effective)
 	chooseBest(&c, samples)
 	c.Means = meanTestAUCs(&c, settings, samples)

@@ -4,11 +4,11 @@ import {
   comparableGroups,
   csvOf,
   effectsOf,
+  labelOfMean,
   order,
   pointsOf,
   quote,
   settingLabel,
-  sharedSettingsOf,
   textOf,
   withEffectiveSettings,
   withoutSkippedRuns,
@@ -85,10 +85,10 @@ test('the setting whose values lead to the most different runs comes first, and 
   ])
 })
 
-test('gates have no effect, and only the two settings with the largest effect precede the AUCs', () => {
+test('neutral settings have no effect, and only the two settings with the largest effect precede the AUCs', () => {
   const runs = [run('a', 0.5), run('b', 0.75), run('c', 0.625)]
   const settings = [
-    { key: 'gates.auc', values: [0.5, 0.6, 0.7] },
+    { key: 'course', values: ['a', 'b', 'c'], neutral: true },
     { key: 'model.embed', values: [8, 8, 16] },
     { key: 'model.hidden', values: [8, 16, 32] },
     { key: 'train.lr', values: [1, 2, 2] },
@@ -96,7 +96,7 @@ test('gates have no effect, and only the two settings with the largest effect pr
   expect(effectsOf({ runs, settings }).map((e) => e.key)).toEqual(['model.hidden', 'train.lr', 'model.embed'])
   const { leading, trailing } = arrangeSettings({ runs, settings })
   expect(leading.map((s) => s.key)).toEqual(['model.hidden', 'train.lr'])
-  expect(trailing.map((s) => s.key)).toEqual(['model.embed', 'gates.auc'])
+  expect(trailing.map((s) => s.key)).toEqual(['model.embed', 'course'])
 })
 
 test('a setting is rounded unless it is an integer', () => {
@@ -136,6 +136,20 @@ test('a mean is labelled with the settings that its runs share', () => {
   ]
   const c = { runs: [run('a'), run('b'), run('c')], settings }
   const mean = { jobs: ['b', 'c'], mean: 0.7, standard_deviation: 0.01 }
-  expect(sharedSettingsOf(c, { ...mean, keys: ['model.kind'] })).toBe('model.kind=rekt')
-  expect(sharedSettingsOf(c, mean)).toBe('')
+  expect(labelOfMean(c, { ...mean, keys: ['model.kind'] }).own).toBe('model.kind=rekt')
+  expect(labelOfMean(c, mean).own).toBe('')
+})
+
+test('the settings that tell two means apart are separated from those that they have in common', () => {
+  const settings = [
+    { key: 'model.hidden', values: [8, 8, 16] },
+    { key: 'train.lr', values: [1, 2, 3] },
+  ]
+  const keys = settings.map((s) => s.key)
+  const means = ['a', 'b'].map((id) => ({ jobs: [id], keys, mean: 0.7, standard_deviation: 0.01 }))
+  const c = { runs: [run('a'), run('b'), run('c')], settings, means }
+  expect(means.map((m) => labelOfMean(c, m))).toEqual([
+    { own: 'train.lr=1', common: 'model.hidden=8' },
+    { own: 'train.lr=2', common: 'model.hidden=8' },
+  ])
 })

@@ -68,7 +68,7 @@ export type LiveMeasures = Pick<LiveReport, 'answers' | 'right' | 'auc' | 'calib
 export type Status = 'pending' | 'running' | 'done' | 'failed' | 'stopped'
 export type Role = 'admin' | 'operator' | 'viewer' | 'teacher' | 'app' | 'node'
 export type Value = string | number | boolean | null | Value[] | { [key: string]: Value }
-type ComparedSetting = { key: string; values: Value[]; incidental?: boolean }
+type ComparedSetting = { key: string; values: Value[]; incidental?: boolean; neutral?: boolean }
 export type Comparison = Pick<Schemas['Comparison'], 'best_run' | 'no_best_reason' | 'missing'> & {
   runs: ComparedRun[]
   settings: ComparedSetting[]

@@ -95,7 +95,7 @@ export function NoBest({ of: c }: { of: Comparison }) {
 
 function Effects({ of: effects }: { of: Effect[] }) {
   const [first] = effects
-  if (!first) return <p class="dim">All finished runs were trained with the same settings.</p>
+  if (!first) return <p class="dim">The finished runs differ in no setting that changes the model.</p>
   const lowest = first.values.at(-1)?.[1] ?? 0
   return (
     <>

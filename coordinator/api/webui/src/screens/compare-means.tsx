@@ -1,7 +1,7 @@
-import { sharedSettingsOf } from '../lib/compare'
+import { labelOfMean } from '../lib/compare'
 import { decimal } from '../lib/format'
 import type { Comparison, MeanAUC } from '../lib/types'
-import { Clamp } from '../ui/clamp'
+import { Clamp, Detail } from '../ui/clamp'
 import { Scroll } from '../ui/scroll'
 import { type Column, Table } from '../ui/table'
 
@@ -11,7 +11,7 @@ const title = 'Test AUC over folds and seeds'
 export function Means({ of: c }: { of: Comparison }) {
   if (!c.means?.length) return null
   const columns: Column<MeanAUC>[] = [
-    { head: 'Settings', main: true, cell: (m) => <Clamp>{sharedSettingsOf(c, m) || 'Same settings'}</Clamp> },
+    { head: 'Settings', main: true, cell: (m) => settingsCell(labelOfMean(c, m)) },
     { head: 'Runs', num: true, cell: (m) => m.jobs.length },
     { head: 'Mean', num: true, cell: (m) => decimal(m.mean) },
     { head: 'Standard deviation', num: true, cell: (m) => decimal(m.standard_deviation) },
@@ -26,3 +26,10 @@ export function Means({ of: c }: { of: Comparison }) {
     </section>
   )
 }
+
+// A mean's own settings are never cut, because two rows may differ only at their end.
+const settingsCell = ({ own, common }: { own: string; common: string }) => (
+  <div class="place">
+    {own || (!common && 'Same settings')} {common && <Detail>{common}</Detail>}
+  </div>
+)
