@@ -34,8 +34,7 @@ type nonFinite struct {
 }
 
 // getCurves returns the curves of all metrics of a run. The web UI uses this call, which is not part of MLflow's
-// protocol. MLflow's own calls return one metric each, so the run's points would be decoded once per metric, and their
-// downsampling can drop a NaN.
+// protocol. MLflow's own calls return one metric each, so the run's points would be decoded once per metric.
 func (s *server) getCurves(q *request) (any, error) {
 	points, err := s.readHistory(q.http.Context(), q.view, q.RunID, "")
 	if err != nil {
@@ -64,9 +63,14 @@ func restoreInfinities(points []tracking.Point) {
 	}
 }
 
+// isStepless reports whether all points of a history have the same step. The history is sorted by step and not empty.
+func isStepless(history []tracking.Point) bool {
+	return history[0].Step == history[len(history)-1].Step
+}
+
 // newCurve summarizes the history of one metric, which is sorted by step and not empty.
 func newCurve(history []tracking.Point, limit int) curve {
-	c := curve{Key: history[0].Key, Count: len(history), Stepless: history[0].Step == history[len(history)-1].Step}
+	c := curve{Key: history[0].Key, Count: len(history), Stepless: isStepless(history)}
 	xOf := func(k int) int64 {
 		if c.Stepless {
 			return int64(k + 1)
@@ -90,11 +94,14 @@ func newCurve(history []tracking.Point, limit int) curve {
 	return c
 }
 
-// downsampleHistory returns the sorted indexes of at most limit points. It keeps the first and the last point. It also
-// divides the history into buckets and keeps the extremes of each bucket, so that spikes stay visible.
+// downsampleHistory returns the sorted indexes of at most limit points. It keeps the last point and, if it can, the first. It
+// also divides the history into buckets and keeps the extremes of each bucket, so that spikes stay visible.
 func downsampleHistory(history []tracking.Point, limit int) []int {
 	const ends, perBucket = 2, 3
 	n := len(history)
+	if limit < ends {
+		return []int{n - 1}
+	}
 	buckets := n
 	if n > limit {
 		buckets = (limit - ends) / perBucket

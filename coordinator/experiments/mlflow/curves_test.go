@@ -62,3 +62,32 @@ func TestGetCurves_KeepsSpikesAndNaNOfLongHistory(t *testing.T) {
 		}
 	}
 }
+
+func TestSampleHistories_KeepsSpikesAndTheirPositions(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	run := c.create("runs/create", "{}")
+	special := map[int]string{1231: "99", 1232: "Infinity", 1233: "-99"}
+	var points []string
+	for k := range 5000 {
+		value := cmp.Or(special[k], fmt.Sprint(k%7))
+		points = append(points, formatPoint("stepped", value, k, 1), formatPoint("stepless", value, 0, k+1))
+	}
+	logPoints(c, run, points)
+	call := "GET metrics/get-history-bulk-interval?run_ids=" + run + "&metric_key="
+	c.expectAll([][3]string{
+		{call + "stepped&max_results=500", "", `200 "value":99,"timestamp":1,"step":1231,"run_id":"` + run + `"}`},
+		{call + "stepped&max_results=500", "", `200 "value":-99,"timestamp":1,"step":1233,`},
+		{call + "stepped&max_results=500", "", `200 "value":1.7976931348623157e+308,"timestamp":1,"step":1232,`},
+		{call + "stepless&max_results=500", "", `200 "value":99,"timestamp":1232,"step":0,"run_id":"` + run + `","position":1232}`},
+	})
+	for _, limit := range []int{1, 2, 4, 5, 500} {
+		var got struct{ Metrics []struct{ Step int } }
+		if err := json.Unmarshal([]byte(c.expect(fmt.Sprint(call, "stepped&max_results=", limit), "", "200")), &got); err != nil {
+			t.Fatal(err)
+		}
+		if n := len(got.Metrics); n == 0 || n > limit || got.Metrics[n-1].Step != 4999 {
+			t.Errorf("got %v, want at most %d points that end with step 4999", got.Metrics, limit)
+		}
+	}
+}

@@ -23,6 +23,9 @@ const (
 type pointOfRun struct {
 	tracking.Point
 	Run string `json:"run_id"`
+	// Position is the place of a sampled point in a history whose points all have the same step, starting at 1. It is not part
+	// of MLflow's protocol.
+	Position int `json:"position,omitempty"`
 }
 
 // parseCount returns the max_results parameter of a query. limit is both its maximum and its default.
@@ -35,16 +38,17 @@ func parseCount(query url.Values, limit int) (int, error) {
 }
 
 // replyHistories responds with the points that pick selects from each run's history, up to limit points in total.
-func (s *server) replyHistories(q *request, ids []string, limit int, pick func([]tracking.Point) []tracking.Point) (any, error) {
+func (s *server) replyHistories(q *request, ids []string, limit int, pick func([]tracking.Point) []pointOfRun) (any, error) {
 	var all []pointOfRun
 	for _, id := range ids {
 		points, err := s.readHistory(q.http.Context(), q.view, id, q.MetricKey)
 		if err != nil {
 			return nil, err
 		}
-		points = pick(points)
-		for _, p := range points[:min(len(points), limit-len(all))] {
-			all = append(all, pointOfRun{p, id})
+		picked := pick(points)
+		for _, p := range picked[:min(len(picked), limit-len(all))] {
+			p.Run = id
+			all = append(all, p)
 		}
 	}
 	return listReply("metrics", all, ""), nil
@@ -64,7 +68,9 @@ func (s *server) getHistories(q *request) (any, error) {
 	case err != nil:
 		return nil, err
 	}
-	return s.replyHistories(q, ids, limit, func(all []tracking.Point) []tracking.Point { return all })
+	return s.replyHistories(q, ids, limit, func(all []tracking.Point) []pointOfRun {
+		return mapEach(all, func(p tracking.Point) pointOfRun { return pointOfRun{Point: p} })
+	})
 }
 
 // parseSteps returns a function that reports whether a point is outside the steps that a query asks for.
@@ -82,7 +88,7 @@ func parseSteps(query url.Values) (isOutside func(tracking.Point) bool, err erro
 	return func(p tracking.Point) bool { return p.Step < first || p.Step > last }, nil
 }
 
-// sampleHistories responds with evenly spaced points of each run, always including the last point.
+// sampleHistories responds with a sample of each run's points.
 func (s *server) sampleHistories(q *request) (any, error) {
 	query := q.http.URL.Query()
 	ids := query["run_ids"]
@@ -94,16 +100,28 @@ func (s *server) sampleHistories(q *request) (any, error) {
 	if err := cmp.Or(checkGiven("run_ids", query.Get("run_ids")), checkGiven("metric_key", q.MetricKey), badCount, badSteps); err != nil {
 		return nil, err
 	}
-	return s.replyHistories(q, ids, maxCompared*limit, func(all []tracking.Point) (sample []tracking.Point) {
+	return s.replyHistories(q, ids, maxCompared*limit, func(all []tracking.Point) []pointOfRun {
 		all = slices.DeleteFunc(all, isOutside)
 		slices.SortStableFunc(all, func(a, b tracking.Point) int { return cmp.Compare(a.Step, b.Step) })
-		if len(all) <= limit {
-			return all
+		return samplePoints(all, limit)
+	})
+}
+
+// samplePoints returns at most limit points of a history that is sorted by step. See downsampleHistory for the choice.
+func samplePoints(history []tracking.Point, limit int) []pointOfRun {
+	if len(history) == 0 {
+		return nil
+	}
+	logged := slices.Clone(history) // the response keeps the clamped infinities, as MLflow's server does
+	restoreInfinities(logged)
+	kept := downsampleHistory(logged, limit)
+	needsPositions := len(kept) < len(history) && isStepless(history)
+	return mapEach(kept, func(k int) pointOfRun {
+		p := pointOfRun{Point: history[k]}
+		if needsPositions {
+			p.Position = k + 1
 		}
-		for k := range limit - 1 {
-			sample = append(sample, all[k*len(all)/limit])
-		}
-		return append(sample, all[len(all)-1])
+		return p
 	})
 }
 

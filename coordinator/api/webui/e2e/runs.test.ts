@@ -109,7 +109,10 @@ test('200 runs are sorted by a metric, the best three are compared, and a logged
   await page.getByRole('img', { name: new RegExp(`^loss\\. ${curves}`) }).waitFor()
   await expectAccessible(page)
 
-  await page.getByRole('link', { name: best[0] ?? '', exact: true }).click()
+  await page
+    .getByRole('link', { name: best[0] ?? '', exact: true })
+    .first()
+    .click()
   await awaitScreen(page, best[0])
   await page.getByRole('link', { name: 'roc.png', exact: true }).click()
   const figure = page.getByRole('img', { name: 'roc.png', exact: true })

@@ -2,13 +2,20 @@
 
 import { quote } from './compare'
 import type { LoggedRun, Metric } from './mlflow'
-import { type Field, fieldsOf, fieldValue, metricRank } from './run-table'
+import { type Field, fieldsOf, fieldValue, metricRank, runName } from './run-table'
 
 // maxComparedRuns is the API's limit on the number of runs in a request for metric histories.
 export const maxComparedRuns = 100
 
 export interface RunPoint extends Metric {
   run_id: string
+  position?: number // the place in a downsampled history without steps
+}
+
+// labelOf returns a run's name, followed by the start of its ID if another run has the same name.
+export function labelOf(run: LoggedRun, runs: LoggedRun[]): string {
+  const isAmbiguous = runs.some((r) => r !== run && runName(r) === runName(run))
+  return isAmbiguous ? `${runName(run)} (${run.info.run_id.slice(0, 6)})` : runName(run)
 }
 
 // splitParams splits the parameters into differing and identical. A parameter that some runs lack counts as
@@ -69,18 +76,24 @@ export function chartedMetrics(runs: LoggedRun[]): Field[] {
 export interface Overlay {
   x: number[]
   lines: (number | null)[][] // by run, then by x; null where the run has no finite value
-  stepless: boolean // x counts the points, because each run logged all its points at one step
+  xLabel: string // x counts the points of a run that logged all its points at one step
 }
 
-// overlayHistories aligns the histories of runs, which may have logged at different steps.
+// overlayHistories aligns the histories of runs, which may have logged at different steps. A step is repeated
+// in x if a run has several points at it.
 export function overlayHistories(ids: string[], points: RunPoint[]): Overlay {
   const histories = ids.map((id) => points.filter((p) => p.run_id === id))
-  const stepless =
-    histories.some((h) => h.length > 1) && histories.every((h) => h[0]?.step === h.at(-1)?.step)
-  const values = histories.map((h) => new Map(h.map((p, k) => [stepless ? k + 1 : p.step, p.value])))
-  const x = [...new Set(values.flatMap((v) => [...v.keys()]))].sort((a, b) => a - b)
+  const hasSteps = (h: RunPoint[]) => h[0]?.step !== h.at(-1)?.step
+  const stepless = histories.some((h) => h.length > 1 && !hasSteps(h))
+  const stepped = histories.some(hasSteps)
+  const isCounted = (h: RunPoint[]) => stepless && !hasSteps(h) && (h.length > 1 || !stepped)
+  const positionOf = (p: RunPoint, k: number) => p.position ?? k + 1
+  const values = histories.map((h) => Map.groupBy(h, isCounted(h) ? positionOf : (p) => p.step))
+  const steps = [...new Set(values.flatMap((v) => [...v.keys()]))].sort((a, b) => a - b)
+  const x = steps.flatMap((at) => Array(Math.max(...values.map((v) => v.get(at)?.length ?? 0))).fill(at))
   const finite = (value: unknown) => (typeof value === 'number' ? value : null)
-  return { x, lines: values.map((v) => x.map((at) => finite(v.get(at)))), stepless }
+  const lines = values.map((v) => x.map((at) => finite(v.get(at)?.shift()?.value)))
+  return { x, lines, xLabel: !stepless ? 'Step' : stepped ? 'Step or point' : 'Point' }
 }
 
 // csvOfRuns returns a CSV file with one row per run: its metrics and the parameters that differ.

@@ -78,7 +78,7 @@ test('histories are aligned by step, or by position if they have no steps', () =
       [1, null, null],
       [null, 3, null],
     ],
-    stepless: false,
+    xLabel: 'Step',
   })
   const stepless = [point('a', 0, 1), point('a', 0, 2), point('b', 0, 3)]
   expect(overlayHistories(['a', 'b'], stepless)).toEqual({
@@ -87,7 +87,7 @@ test('histories are aligned by step, or by position if they have no steps', () =
       [1, 2],
       [3, null],
     ],
-    stepless: true,
+    xLabel: 'Point',
   })
 })
 
@@ -96,4 +96,18 @@ test('a parameter axis is linear, logarithmic or categorical', () => {
   expect(axisOf(['1e-4', '0.001', '0.01']).positions[1]).toBeCloseTo(0.5)
   expect(axisOf(['sgd', 'adam', 'sgd'])).toMatchObject({ positions: [1, 0, 1], logarithmic: false })
   expect(axisOf(['1', '2', '20']).ticks.map(([, label]) => label)).toEqual(['1', '20'])
+})
+
+test('every point is drawn, also of a run without steps beside a run that repeats a step', () => {
+  const point = (run_id: string, step: number, value: number) => ({ run_id, key: 'm', step, value })
+  const stepless = [point('a', 0, 1), { ...point('a', 0, 2), position: 40 }]
+  const stepped = [point('b', 1, 9), point('b', 1, 3), point('b', 5, 4)]
+  expect(overlayHistories(['a', 'b'], [...stepless, ...stepped])).toEqual({
+    x: [1, 1, 5, 40],
+    lines: [
+      [1, null, null, 2],
+      [9, 3, 4, null],
+    ],
+    xLabel: 'Step or point',
+  })
 })

@@ -3,6 +3,7 @@ import {
   chartedMetrics,
   csvOfRuns,
   differingTags,
+  labelOf,
   overlayHistories,
   type RunPoint,
   rankedMetrics,
@@ -12,7 +13,7 @@ import { plural, significant } from '../lib/format'
 import { useNow, useOnce } from '../lib/live'
 import { callPath, type LoggedRun, restoreInfinity } from '../lib/mlflow'
 import { setQuery } from '../lib/route'
-import { type Field, fieldValue, runLink, runName, splitField } from '../lib/run-table'
+import { type Field, fieldValue, runLink, splitField } from '../lib/run-table'
 import { save } from '../lib/save'
 import { Bar } from '../ui/bar'
 import { Curve, lineColor, lineColors } from '../ui/curve'
@@ -95,9 +96,15 @@ function Fields({ caption, head, fields, runs }: FieldsProps) {
   const now = useNow()
   if (fields.length === 0) return <p class="dim">None</p>
   const columns = runs.map(
-    (run): Column<Field> => ({
+    (run, k): Column<Field> => ({
       id: run.info.run_id,
-      head: runName(run),
+      head: labelOf(run, runs),
+      title: (
+        <a href={runLink(run)}>
+          <Key k={k} />
+          {labelOf(run, runs)}
+        </a>
+      ),
       num: true,
       cell: (field) => cellOf(run, field, now),
     }),
@@ -169,13 +176,12 @@ function Legend({ runs, lit, light }: { runs: LoggedRun[] } & Highlight) {
     <ul class="run-legend" aria-label="Compared runs">
       {runs.map((run, k) => {
         const { run_id: id, status } = run.info
-        const name = runName(run)
         const [on, off] = [() => light(id), () => light(undefined)]
         return (
           <li key={id} class={id === lit ? 'marked' : undefined}>
             <a href={runLink(run)} onFocus={on} onBlur={off} onMouseEnter={on} onMouseLeave={off}>
               <Key k={k} />
-              {name}
+              {labelOf(run, runs)}
             </a>{' '}
             {status !== 'FINISHED' && <State of={status.toLowerCase()} />}
           </li>
@@ -201,19 +207,20 @@ function Chart({ runs, metric, lit, light }: { runs: LoggedRun[]; metric: string
         const points = metrics.map((p) => ({ ...p, value: restoreInfinity(p.value) }))
         if (new Set(points.map((p) => p.run_id)).size === points.length)
           return <Bars runs={runs} metric={metric} />
-        const { x, lines, stepless } = overlayHistories(ids, points)
-        const broken = runs.filter((r) =>
-          points.some((p) => p.run_id === r.info.run_id && typeof p.value !== 'number'),
-        )
+        const { x, lines, xLabel } = overlayHistories(ids, points)
+        const broken = runs
+          .filter((r) => points.some((p) => p.run_id === r.info.run_id && typeof p.value !== 'number'))
+          .map((r) => labelOf(r, runs))
+          .join(', ')
         return (
           <>
             <Curve
-              key={stepless}
+              key={xLabel}
               title={metric}
-              xLabel={stepless ? 'Point' : 'Step'}
+              xLabel={xLabel}
               x={x}
               lines={runs.map((run, k) => ({
-                label: runName(run),
+                label: labelOf(run, runs),
                 points: lines[k] ?? [],
                 color: colorOf(k),
                 faint: k >= lineColors,
@@ -224,9 +231,7 @@ function Chart({ runs, metric, lit, light }: { runs: LoggedRun[]; metric: string
               text={significant}
               legend={false}
             />
-            {broken.length > 0 && (
-              <p class="dim">Not drawn: NaN or infinite values of {broken.map(runName).join(', ')}.</p>
-            )}
+            {broken && <p class="dim">Not drawn: NaN or infinite values of {broken}.</p>}
           </>
         )
       }}
@@ -246,7 +251,7 @@ function Bars({ runs, metric }: { runs: LoggedRun[]; metric: string }) {
           const value = values[k] ?? '–'
           const share = typeof value === 'number' ? (value - low) / (high - low || 1) : 0
           return [
-            <dt key={run.info.run_id}>{runName(run)}</dt>,
+            <dt key={run.info.run_id}>{labelOf(run, runs)}</dt>,
             <dd key={`${run.info.run_id} has`}>
               <Bar share={share} label={significant(value)} />
             </dd>,

@@ -1,5 +1,6 @@
+import { labelOf } from '../lib/compare-logged'
 import type { LoggedRun } from '../lib/mlflow'
-import { type Field, fieldValue, runName, splitField } from '../lib/run-table'
+import { type Field, fieldValue, splitField } from '../lib/run-table'
 import { type Dot, Scatter } from '../ui/scatter'
 
 const maxPlots = 12
@@ -18,7 +19,7 @@ export function ParameterPlots({ runs, params, metric, colorOf }: Props) {
     runs.flatMap((run, k): Dot[] => {
       const [param, value] = [fieldValue(run, field), fieldValue(run, metric)]
       if (typeof param !== 'string' || typeof value !== 'number') return []
-      return [{ id: run.info.run_id, name: runName(run), color: colorOf(k), param, value }]
+      return [{ id: run.info.run_id, name: labelOf(run, runs), color: colorOf(k), param, value }]
     })
   const plots = params
     .map((field) => ({ param: splitField(field)[1], dots: dotsOf(field) }))

@@ -7,6 +7,7 @@ export interface Column<T> {
   head: string
   id?: string // identifies the column if headers are not unique
   group?: string | undefined // a small label above the header of a sortable column
+  title?: ComponentChildren // shown instead of an unsortable column's header
   tip?: string // the tooltip of an unsortable column's header
   cell: (row: T) => ComponentChildren
   num?: boolean // aligned to the right
@@ -60,7 +61,7 @@ export function Table<T>({ caption, columns, rows, id, shown, cards, hover, mark
               />
             ) : (
               <th key={idOf(c)} scope="col" class={kind(c)} title={c.tip}>
-                {c.head}
+                {c.title ?? c.head}
               </th>
             ),
           )}
