@@ -5,6 +5,7 @@ import { withBody } from './api'
 export interface Experiment {
   experiment_id: string
   name: string
+  lifecycle_stage: 'active' | 'deleted'
 }
 
 export interface Pair {

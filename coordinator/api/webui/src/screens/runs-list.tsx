@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { maxComparedRuns } from '../lib/compare-logged'
 import { plural } from '../lib/format'
 import { type Live, useOnce, usePolled } from '../lib/live'
-import { callPath, type LoggedRun } from '../lib/mlflow'
+import { callPath, type Experiment, type LoggedRun } from '../lib/mlflow'
 import { link } from '../lib/route'
 import {
   changedLink,
@@ -56,7 +56,14 @@ function Parent({ id, query }: { id: string; query: URLSearchParams }) {
   )
 }
 
+// Empty says why there are no runs. A search also succeeds in an experiment that is deleted or unknown.
 function Empty({ query }: { query: URLSearchParams }) {
+  const experiment_id = query.get('experiment') ?? ''
+  const live = usePolled<{ experiment: Experiment }>(callPath('experiments/get', { experiment_id }))
+  const experiment = live.value?.experiment
+  if (!experiment) return <Loaded live={live}>{() => null}</Loaded>
+  if (experiment.lifecycle_stage === 'deleted')
+    return <Hint title={`The experiment ${experiment.name} has been deleted`} />
   if (['filter', 'running', 'page', 'parent'].some((name) => query.get(name))) {
     return <Hint title="No matching runs" />
   }
