@@ -96,7 +96,7 @@ func datasetRows(d shownDataset) [][]string {
 	add("skills", humanize.GroupDigits(d.Skills))
 	add("mask key", d.Mask)
 	add("made", fmt.Sprintf("%s (%s)", utcText(d.Created), humanize.TimeAgo(d.Created, time.Now())))
-	add("use", "data: {events: dataset:"+d.ID+"}")
+	add("job file", fmt.Sprintf(`{name: train-%.8s, kind: train, data: {events: "dataset:%s"}}`, d.ID, d.ID))
 	return rows
 }
 

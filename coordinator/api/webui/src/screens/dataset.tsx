@@ -33,6 +33,7 @@ function Details({ set: d }: { set: Dataset }) {
   const lineage = useLive<Lineage>(`/v1/datasets/${d.id}/lineage`)
   const now = useNow()
   const origin = lineage.value?.origin
+  const jobFile = `name: train-${d.id.slice(0, 8)}\nkind: train\ndata: {events: "dataset:${d.id}"}\n`
   useEffect(() => {
     document.title = `${d.name} · cohort`
   })
@@ -42,7 +43,7 @@ function Details({ set: d }: { set: Dataset }) {
         <h1>{d.name || 'Dataset'}</h1>
         <code class="dim">{d.id.slice(0, 12)}</code>
         <span class="actions">
-          <Copy text={`data: {events: "dataset:${d.id}"}`} label="Copy job file snippet" />
+          <Copy text={jobFile} label="Copy job file" />
         </span>
       </div>
       <p class="dim">

@@ -1,5 +1,5 @@
 import { path } from '../lib/api'
-import type { Lineage } from '../lib/datasets'
+import type { Dataset, Lineage } from '../lib/datasets'
 import type { DataCheck } from '../lib/findings'
 import { plural } from '../lib/format'
 import { useOnce } from '../lib/live'
@@ -23,6 +23,7 @@ export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undef
   // filters those by the user's permissions.
   const lineage = useOnce<Lineage>(id && d?.left_out ? path('datasets', id, 'lineage') : undefined).value
   const allowed = lineage?.origin?.left_out?.map((l) => l.at) ?? []
+  const kept = useOnce<Dataset>(id && d && id !== d.id ? path('datasets', id) : undefined).value?.events
   if (!d && !id && !checks) return null
   return (
     <section>
@@ -32,8 +33,10 @@ export function JobData({ job, checks }: { job: Job; checks: DataCheck[] | undef
       </div>
       {d?.students ? (
         <p>
-          {d.answers ? plural(d.answers, 'answer') : plural(d.events, 'event')} from{' '}
+          Read {d.answers ? plural(d.answers, 'answer') : plural(d.events, 'event')}
+          {d.answers && d.answers !== d.events ? ` (${plural(d.events, 'event')})` : ''} from{' '}
           {plural(d.students, 'student')} on {plural(d.skills, 'skill')}.
+          {kept && kept !== d.events ? ` After validation, the dataset has ${plural(kept, 'event')}.` : ''}
         </p>
       ) : null}
       {d && (
