@@ -1,9 +1,8 @@
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
 import { startWithGates } from '../lib/alerts'
 import { decimal, duration, plural } from '../lib/format'
 import { epochOf, warningsOf } from '../lib/jobs'
-import { link } from '../lib/route'
+import { link, parseRoute, setQuery, useRoute } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
 import { Clamp, Detail } from '../ui/clamp'
@@ -14,12 +13,16 @@ import { JobActions } from './job-actions'
 import { JobName } from './job-name'
 import { Star } from './marks'
 
+const selectionOf = (query: URLSearchParams) => query.get('selected')?.split(',') ?? []
+
 // JobTable lists jobs, and lets the user select jobs to compare. `empty` replaces a table without jobs.
 export function JobTable({ jobs, empty }: { jobs: Job[]; empty?: ComponentChildren }) {
-  const [chosen, setChosen] = useState<string[]>([])
+  const chosen = selectionOf(useRoute().query)
   const operator = useMay('operator')
-  const toggle = (id: string) =>
-    setChosen(chosen.includes(id) ? chosen.filter((c) => c !== id) : [...chosen, id])
+  const toggle = (id: string) => {
+    const ids = selectionOf(parseRoute(location.hash).query) // the URL may be ahead of this render
+    setQuery('selected', (ids.includes(id) ? ids.filter((c) => c !== id) : [...ids, id]).join())
+  }
   return (
     <div class="jobs column">
       {chosen.length > 0 && (
@@ -33,7 +36,7 @@ export function JobTable({ jobs, empty }: { jobs: Job[]; empty?: ComponentChildr
           >
             Compare {plural(chosen.length, 'job')}
           </a>{' '}
-          <button type="button" class="quiet" onClick={() => setChosen([])}>
+          <button type="button" class="quiet" onClick={() => setQuery('selected', '')}>
             Clear selection
           </button>
         </p>

@@ -37,7 +37,7 @@ export function Jobs({ route: { query } }: { route: Route }) {
           return (
             <>
               <section>
-                <JobTable jobs={found} empty={<NoneFound />} />
+                <JobTable jobs={found} empty={<NoneFound selected={query.get('selected')} />} />
               </section>
               <p class="actions">
                 {query.get('before') && (
@@ -127,10 +127,10 @@ function Filter({ query }: { query: URLSearchParams }) {
   )
 }
 
-function NoneFound() {
+function NoneFound({ selected }: { selected: string | null }) {
   return (
     <Hint title="No matching jobs">
-      <a href="#/jobs">Show all jobs</a>
+      <a href={link(['jobs'], selected ? { selected } : {})}>Show all jobs</a>
     </Hint>
   )
 }
