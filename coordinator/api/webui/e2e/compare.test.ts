@@ -67,7 +67,7 @@ test('a run gets a star, a name and a note, which the command line has too', asy
   await best.getByRole('button', { name: `Note on ${nickname(0)}` }).click()
   await page.getByRole('dialog').getByLabel('Nickname').fill('the winner')
   await page.getByRole('dialog').getByLabel('Note').fill('for the spring term')
-  await page.keyboard.press('Enter')
+  await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
   await page.getByRole('alert').filter({ hasText: 'nickname "the winner" is invalid' }).waitFor()
   await page.getByRole('dialog').getByLabel('Nickname').fill('winner')
   await page.keyboard.press('Enter')

@@ -106,7 +106,7 @@ function Head({ job: j }: { job: Job }) {
           in production.
         </p>
       )}
-      {j.marks?.note && <p class="note">{j.marks.note}</p>}
+      {j.marks?.note && <p class="note noted">{j.marks.note}</p>}
     </>
   )
 }

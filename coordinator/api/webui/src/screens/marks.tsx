@@ -38,7 +38,7 @@ export function EditMarks({ run }: { run: Marked }) {
       text="Everyone who can view the cluster can read the nickname and the note. Do not include student names."
       fields={[
         { name: 'nickname', label: 'Nickname', value: nicknameOf(run), optional: true },
-        { name: 'note', label: 'Note', value: run.marks?.note, optional: true },
+        { name: 'note', label: 'Note', type: 'lines', value: run.marks?.note, optional: true },
       ]}
       run={({ nickname, note }) =>
         write(path('jobs', run.id, 'marks'), { note, ...(nickname !== nicknameOf(run) && { nickname }) })

@@ -6,7 +6,7 @@ export interface Field {
   value?: string | undefined
   choices?: [value: string, label: string][]
   prompt?: string // stands before the choices, so that the user must choose
-  type?: 'date' | 'datetime-local' | 'number' | 'password'
+  type?: 'date' | 'datetime-local' | 'number' | 'password' | 'lines'
   limits?: { min?: string | number; max?: string | number }
   optional?: boolean
 }
@@ -110,6 +110,7 @@ export function Ask({ label, confirm, of, title, text, fields = [], bad, plan, r
 }
 
 function Input({ field: f }: { field: Field }) {
+  if (f.type === 'lines') return <textarea name={f.name} rows={4} defaultValue={f.value ?? ''} />
   if (!f.choices) {
     return (
       <input
