@@ -23,6 +23,8 @@ const (
 	lowSlope = 0.6
 	// An item counts as changed if its easiness has moved by significantly more than largeChange logits.
 	largeChange = 1.0
+	// An item whose key was probably wrong stays worth checking until clearingStudents later students have answered it.
+	clearingStudents = 100
 )
 
 // The ranks of the kinds of finding, from the least to the most urgent.
@@ -126,7 +128,8 @@ func (f *Finding) setFinding(kind string, rank int, score float64, from int) {
 }
 
 // findWrongKeys sets each item's probability of a wrong answer key, and reports the items for which it is high. It also
-// reports an item for which hasNoCorrectAnswers holds.
+// reports an item for which hasNoCorrectAnswers holds, an item whose key was probably wrong until recently, and a flat item
+// on which strong students do significantly worse than weak students.
 func findWrongKeys(items []*Finding) {
 	baseTest := newKeyTest()
 	prior := newEasinessPrior(items)
@@ -143,8 +146,29 @@ func findWrongKeys(items []*Finding) {
 			f.setFinding(wire.ItemWrongKey, rankWrongKey, logOdds, from)
 		case f.WrongKey >= worthChecking:
 			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, from)
+		case f.wasKeyRecentlyWrong():
+			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, 0)
+			f.Reason += " The latest answers look sound, so the key may have been corrected."
+		case f.Finding == wire.ItemFlat && f.Discrimination.High < 0:
+			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, 0)
 		}
 	}
+}
+
+// wasKeyRecentlyWrong reports whether the key was probably wrong at a change point that fewer than clearingStudents follow.
+func (f *Finding) wasKeyRecentlyWrong() bool {
+	for k, c := range f.changes {
+		later := tableOf(f.periods[c.from:])
+		if students, _ := later.total(); students >= clearingStudents {
+			continue
+		}
+		earlier := f.periods[:c.from]
+		logOdds, from := f.keyTest.logOddsOfWrongKey(earlier, f.changes[:k])
+		if isKeyProbablyWrong(logOdds, earlier[from:]) {
+			return true
+		}
+	}
+	return false
 }
 
 // isKeyProbablyWrong decides the finding wire.ItemWrongKey. periods has the answers since the key broke.

@@ -243,3 +243,44 @@ func TestRemainsAfter_JudgesTheLaterAnswers(t *testing.T) {
 		t.Error("the finding remains, want it to end, because the later answers show a sound key")
 	}
 }
+
+// addKeyedAnswers adds the answers of students of all abilities to an item with a slope of 1.
+func addKeyedAnswers(item *Item, random *rand.Rand, students int, easiness float64, isInverted bool) {
+	for range students {
+		ability := 1.3 * random.NormFloat64()
+		knows := random.Float64() < sigmoid(ability+easiness)
+		item.Add(firstDay, float32(ability), knows != isInverted)
+	}
+}
+
+func TestAnalyze_KeepsInvertedKeyWorthCheckingAfterSomeSoundAnswers(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		easiness float64
+		sound    int
+	}{
+		"an average item":                {easiness: 0, sound: 20},
+		"an item that becomes easier":    {easiness: 2, sound: 40},
+		"a slope that is still negative": {easiness: 0, sound: clearingStudents},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for run := range uint64(10) {
+				random := rand.New(rand.NewPCG(1, run))
+				counts := &Counts{Items: map[string]*Item{}}
+				for k := range 20 {
+					item := &Item{Name: strconv.Itoa(k), Skill: "s"}
+					counts.Items[item.Name] = item
+					addKeyedAnswers(item, random, 220, test.easiness, k == 0)
+				}
+				live := &Item{Name: "0", Skill: "s"}
+				addKeyedAnswers(live, random, test.sound, test.easiness, false)
+				f := findingOn(Analyze(counts, &Counts{Items: map[string]*Item{"0": live}}), "0")
+				isCleared := test.sound >= clearingStudents && f.Discrimination.High >= 0
+				if !isCleared && f.Finding != wire.ItemSuspect && f.Finding != wire.ItemWrongKey {
+					t.Errorf("run %d: finding = %q at a slope of %.1f, want at least worth checking", run, f.Finding, f.Discrimination.Value)
+				}
+			}
+		})
+	}
+}
