@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
 )
 
 // itemFilter selects items of a report. The zero value selects all items.
@@ -44,7 +45,8 @@ func (f itemFilter) rejects(item wire.LiveItem) bool {
 	if f.skill != "" && skill != f.skill {
 		return true
 	}
-	return !f.matchesSearch(item.Item) && !f.matchesSearch(cmp.Or(f.skillNames[skill], skill))
+	name := cmp.Or(f.skillNames[skill], lake.SkillNames(f.skillNames).Find(skill), skill) // Find also names combinations
+	return !f.matchesSearch(item.Item) && !f.matchesSearch(name)
 }
 
 func (f itemFilter) matchesSearch(text string) bool {

@@ -49,3 +49,10 @@ func TestSummarizeItems_CountsOnlyItemsWithEnoughStudentsAsChecked(t *testing.T)
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestItemFilter_MatchesEachSkillOfCombination(t *testing.T) {
+	filter := itemFilter{search: "ratios", skillNames: map[string]string{"1": "Sums", "4": "Ratios"}}
+	if filter.rejects(wire.LiveItem{Item: "q", Report: &wire.ItemReport{Skill: "1+4"}}) {
+		t.Error("the search for the name of skill 4 rejects an item of the skills 1+4")
+	}
+}

@@ -53,8 +53,14 @@ export function useSkillName(): (skill: string) => string {
   return namerOf(useContext(Names)?.names)
 }
 
-// namerOf returns a function that looks up a skill's display name, and falls back to its ID.
+// namerOf returns a function that looks up a skill's display name, and falls back to its ID. A combination such
+// as "1+4" gets the names of its skills.
 export function namerOf(known: Record<string, string> | null | undefined): (skill: string) => string {
   const names = known ?? {}
-  return (skill) => (Object.hasOwn(names, skill) && names[skill]) || skill
+  const find = (skill: string) => Object.hasOwn(names, skill) && names[skill]
+  return (skill) => {
+    const parts = skill.split('+')
+    const isCombination = parts.every(Boolean) && parts.some(find)
+    return find(skill) || (isCombination ? parts.map((part) => find(part) || part).join(' + ') : skill)
+  }
 }
