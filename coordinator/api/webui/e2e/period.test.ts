@@ -6,6 +6,7 @@ import { awaitScreen, launch } from './browser'
 import type { Cluster } from './cluster'
 import { type Attempt, lessonOf, sendHistory, startCourse } from './course'
 import { classHash } from './school'
+import { sendAnswers } from './showcase'
 
 const failed = '0'.repeat(12)
 const solved = '1'.repeat(20)
@@ -108,6 +109,36 @@ test('a student who fails all skills is listed, although the class is stuck on t
   const lessons = page.getByRole('list', { name: 'Teach again' })
   await lessons.getByRole('button', { name: 'Show students' }).click()
   await expect.poll(() => lessons.getByRole('link').allInnerTexts()).toEqual(ids)
+})
+
+test('the headline says how many students could be judged', async () => {
+  const ids = await sendAll('judged', [
+    lessonOf('Ratios', solved, 0),
+    ...Array(3).fill(lessonOf('Ratios', solved, 30)),
+  ])
+  await show(classHash([...ids, 'nobody']))
+  expect(await page.locator('.takeaway h2').first().innerText()).toBe(
+    'No individual student needs help today (1 of 5 could be judged)',
+  )
+})
+
+test('a forecast date changes the reviews, but not what to teach again', async () => {
+  const ids = await sendAll('late', Array(3).fill(lessonOf('Ratios', `${failed}${'1'.repeat(10)}`, 0)))
+  await show(classHash(ids))
+  await page.getByRole('heading', { name: 'Teach again: nothing' }).waitFor()
+  await page.getByLabel('Forecast date').fill(`${new Date().getFullYear() + 2}-01-01`)
+  await table('Due for review').waitFor()
+  expect(await page.getByRole('heading', { name: 'Teach again' }).innerText()).toBe('Teach again: nothing')
+})
+
+test('the overview marks a count of recent answers that has reached its limit', async () => {
+  await sendAnswers(
+    cluster,
+    Array.from({ length: 20 }, (_, k) => `busy${k}`),
+    55,
+  )
+  await show('overview')
+  await page.getByRole('definition').getByText('1,000+').waitFor()
 })
 
 test('the forecast date and the skill filter follow the URL', async () => {

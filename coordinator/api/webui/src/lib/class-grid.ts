@@ -2,7 +2,6 @@
 
 import {
   type Counts,
-  done,
   errorsOf,
   type Progress,
   progressOf,
@@ -30,6 +29,7 @@ export interface ClassSkill {
 export interface ClassGrid {
   students: ClassStudent[] // with work in the period, the most urgent first; helpWith omits the class's problems
   absent: Progress[] // with earlier work only
+  listed: number // all students, including those without answers
   skills: ClassSkill[] // practised in the period, the most urgent first
   toTeach: ClassSkill[]
 }
@@ -40,6 +40,9 @@ const minGroup = 3
 
 // minErrors separates a struggle with a skill from a slip.
 const minErrors = 2
+
+// clearFailure is the excess of wrong over correct answers in 1 of 10, at which the coordinator says that a skill is failed.
+const clearFailure = 8
 
 export function gridOf(standings: Standing[]): ClassGrid {
   const all = standings.map(progressOf).filter((s) => s.skills.length > 0)
@@ -57,7 +60,8 @@ export function gridOf(standings: Standing[]): ClassGrid {
   const toTeach = ranked.filter(needsTeaching).sort((a, b) => b.struggling.length - a.struggling.length)
   const named = students.flatMap((s) => ranked.find((k) => k.name === s.helpWith[0]?.name) ?? [])
   const skills = [...new Set([...toTeach, ...named, ...ranked])]
-  return { students, absent: all.filter((s) => s.current.length === 0), skills, toTeach }
+  const absent = all.filter((s) => s.current.length === 0)
+  return { students, absent, listed: standings.length, skills, toTeach }
 }
 
 // ownTroubles returns the skills with which a student needs help, apart from the class's problems. The coordinator names
@@ -67,8 +71,11 @@ function ownTroubles(s: Progress, shared: Set<string>): Skill[] {
   const named = s.helpWith.filter(isOwn)
   if (named.length > 0 || s.helpWith.length === 0) return named
   const others = s.current.filter(isOwn)
-  if (!isMostlyWrong(sumOf(others.map((k) => k.period)))) return []
-  return others.filter((k) => k.state !== done && errorsOf(k.period) > 0)
+  const open = others.filter((k) => !k.isSettled && errorsOf(k.period) > 0)
+  if (isMostlyWrong(sumOf(others.map((k) => k.period)))) return open
+  const hard = open.filter(isStruggle) // success on other skills must not outweigh these
+  const sum = sumOf(hard.map((k) => k.period))
+  return errorsOf(sum) - sum.correct >= clearFailure ? hard : []
 }
 
 function isMostlyWrong(t: Counts): boolean {
@@ -91,7 +98,7 @@ function summariseSkill(name: string, active: ClassStudent[]): ClassSkill {
 
 // isStruggle also covers a new skill, on which nobody has enough answers to be stuck.
 function isStruggle(k: Skill | undefined): boolean {
-  if (!k || k.state === done) return false
+  if (!k || k.isSettled) return false
   return k.state === stuck || isMostlyWrong(k.period)
 }
 

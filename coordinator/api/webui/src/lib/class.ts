@@ -50,12 +50,14 @@ export interface ClassWork {
 }
 
 // readClass finds the class's latest answer, and then reads the work in the period that ends there. `query` has
-// further API parameters.
+// the model, and the parameters of a forecast, which the first read omits.
 export async function readClass(
   ids: string[],
   length: string | null,
   query: Record<string, string>,
 ): Promise<ClassWork> {
-  const period = periodOf(length, latestAnswerMs(await readStandings(ids, query)))
-  return { period, all: await readStandings(ids, { ...query, work: period.work }) }
+  const today = await readStandings(ids, { model: query.model ?? '' })
+  const period = periodOf(length, latestAnswerMs(today))
+  const all = await readStandings(ids, { ...query, work: period.work })
+  return { period, all: all.map((s, k) => ({ ...s, today: today[k]?.progress })) }
 }

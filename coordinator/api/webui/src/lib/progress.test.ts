@@ -79,6 +79,28 @@ test.each([
   )
 })
 
+test.each([
+  [9, 9, ['b', 'c']],
+  [5, 4, ['b', 'c']],
+  [2, 2, []],
+])(
+  "with 0 of %i and 0 of %i beside a success and the class's problem, ada needs help with %j",
+  (b, c, want) => {
+    const skills = {
+      a: { ...practised, status: 'stuck', answers: 20, correct: 0 },
+      add: { ...practised, done: true, answers: 20, correct: 20 },
+      b: { ...practised, answers: b, correct: 0 },
+      c: { ...practised, answers: c, correct: 0 },
+    }
+    const work = { skills, total: counts, latest: counts, needs_help: ['a'] }
+    const [first] = gridOf([
+      { ...studentOf('ada', ''), progress: { skills }, work },
+      studentOf('bob', 'a'),
+    ]).students
+    expect(first?.helpWith.map((k) => k.name)).toEqual(want)
+  },
+)
+
 test('the default period is seven whole days, or the latest answers without dates', () => {
   const end = new Date(2027, 2, 3, 14).getTime()
   expect(periodOf(null, end, end)).toMatchObject({ work: new Date(2027, 1, 25).toISOString(), isPast: false })

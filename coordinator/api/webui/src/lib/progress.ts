@@ -7,7 +7,7 @@ import type { Schemas, Student } from './types'
 export type Standing = Pick<
   Student,
   'student' | 'answers' | 'model' | 'why' | 'warning' | 'excluded' | 'progress' | 'work'
->
+> & { today?: Student['progress'] } // the progress without a forecast
 export type Counts = Schemas['OutcomeCounts']
 
 export const stuck = 'stuck'
@@ -22,6 +22,7 @@ export interface Skill {
   name: string
   state: string
   isDone: boolean // a done skill can also be stuck or due for review
+  isSettled: boolean // the state is done today, whatever the forecast
   period: Counts
   total: Counts
   retries: number
@@ -70,13 +71,15 @@ export function byUrgency(a: Skill, b: Skill): number {
   )
 }
 
-export function progressOf({ student, progress, work }: Standing): Progress {
+export function progressOf({ student, progress, today, work }: Standing): Progress {
+  const present = new Map(Object.entries(today?.skills ?? {}))
   const inPeriod = new Map(Object.entries(work?.skills ?? {}))
   const skills = Object.entries(progress?.skills ?? {})
     .map(([name, k]) => ({
       name,
       state: stateOf(k),
       isDone: k.done,
+      isSettled: stateOf(present.get(name) ?? k) === done,
       period: inPeriod.get(name) ?? noAnswers,
       total: k,
       retries: k.retries ?? 0,

@@ -62,6 +62,7 @@ interface HeadlineProps {
 }
 
 // HelpHeadline says that nobody needs help only if at least half of the period's students could be judged.
+// It then also says how many of the class's students that is.
 function HelpHeadline({ grid, needy, beginners, isPast }: HeadlineProps) {
   if (needy === 0 && 2 * beginners > grid.students.length) {
     return (
@@ -71,10 +72,12 @@ function HelpHeadline({ grid, needy, beginners, isPast }: HeadlineProps) {
     )
   }
   const total = plural(grid.students.length + grid.absent.length, 'student')
+  const judged = grid.students.length - beginners
   return (
     <>
       <strong>{needy > 0 ? `${count(needy)} of ${total}` : 'No individual student'}</strong>{' '}
       {isPast ? 'needed help in this period' : `${needy > 1 ? 'need' : 'needs'} help today`}
+      {needy === 0 && judged < grid.listed && ` (${count(judged)} of ${count(grid.listed)} could be judged)`}
     </>
   )
 }

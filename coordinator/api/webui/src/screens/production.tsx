@@ -107,6 +107,9 @@ function Answering({
   )
 }
 
+// countedAnswers is the number of a version's answers at which a gateway begins to drop the oldest.
+const countedAnswers = 1_000
+
 // Figures shows the figures that are known. The live report lags by up to an hour, so until it has answers, the
 // gateways' count shows that answers arrive.
 function Figures({ model: m, live }: { model: ProductionModel; live: LiveReport | undefined }) {
@@ -116,7 +119,7 @@ function Figures({ model: m, live }: { model: ProductionModel; live: LiveReport 
     'Test AUC': m.auc && decimal(m.auc, 3),
     'Live calibration error': live?.calibration_error !== undefined && decimal(live.calibration_error, 3),
     'Answers (last 28 days)': live?.answers && count(live.answers),
-    'Recent answers': !live?.answers && recent && count(recent),
+    'Recent answers': !live?.answers && recent && count(recent) + (recent >= countedAnswers ? '+' : ''),
   }).filter(([, value]) => value)
   if (tiles.length === 0) return null
   return (
