@@ -36,12 +36,16 @@ type Alert struct {
 	// Subjects has a fingerprint of each job, node or model that the incident is about. A new subject ends the acknowledgement.
 	// It is absent below feature level 25.
 	Subjects []string `json:"subjects,omitempty"`
+	// Dismissed is the number of subjects that the text omits, because users have dismissed their failed jobs.
+	Dismissed int `json:"dismissed,omitempty"`
 	Meta
 }
 
 // Covers reports whether the incident already has all of the subjects.
-func (a *Alert) Covers(subjects []string) bool {
-	return !slices.ContainsFunc(subjects, func(s string) bool { return !slices.Contains(a.Subjects, s) })
+func (a *Alert) Covers(subjects []string) bool { return containsAll(a.Subjects, subjects) }
+
+func containsAll(known, subjects []string) bool {
+	return !slices.ContainsFunc(subjects, func(s string) bool { return !slices.Contains(known, s) })
 }
 
 // Silence suppresses the notifications of matching alerts. The alerts themselves are still raised.
@@ -52,6 +56,8 @@ type Silence struct {
 	Until  int64             `json:"until_ms"`
 	By     string            `json:"by"`
 	Reason string            `json:"reason"`
+	// Subjects limits the silence to the incidents that have only these subjects. If it is absent, any subject matches.
+	Subjects []string `json:"subjects,omitempty"`
 	Meta
 }
 
@@ -103,7 +109,7 @@ func (s *Silence) Holds(a *Alert, now int64) bool {
 			return false
 		}
 	}
-	return true
+	return len(s.Subjects) == 0 || (len(a.Subjects) > 0 && containsAll(s.Subjects, a.Subjects))
 }
 
 // ReasonLeft is the prefix of Node.Reason for a node that shut down gracefully.

@@ -23,13 +23,15 @@ type AckRequest struct {
 	Note string `json:"note,omitempty"`
 }
 
-// SilenceRequest suppresses notifications. At least one of Rule, Labels and All is required.
+// SilenceRequest suppresses notifications. It needs either Alert, or All, or at least one of Rule and Labels.
 type SilenceRequest struct {
 	Rule   string            `json:"rule,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
 	All    bool              `json:"all,omitempty"` // match all alerts
 	ForMS  int64             `json:"for_ms"`
 	Reason string            `json:"reason"`
+	// Alert is the ID of an alert. The silence covers only the jobs, nodes and models that the alert has now.
+	Alert string `json:"alert,omitempty"`
 }
 
 // AlertCondition is the current state of a condition that alert rules can watch.

@@ -120,9 +120,17 @@ func (p *program) alertSilencesCommand() *cli.Command {
 		idOf := func(s wire.Silence) string { return s.ID }
 		return session.PrintList(p.Session, shown, idOf, "ID | RULE | LABELS | LEFT | BY | REASON", func(s wire.Silence) []string {
 			return []string{
-				s.ID, humanize.ValueOrDash(s.Rule), humanize.ValueOrDash(formatLabels(s.Labels)),
+				s.ID, describeSilencedRule(s), humanize.ValueOrDash(formatLabels(s.Labels)),
 				humanize.FormatDuration(time.UnixMilli(s.Until).Sub(now)), humanize.ValueOrDash(s.By), humanize.OneLine(s.Reason),
 			}
 		})
 	})
+}
+
+// describeSilencedRule returns a silence's rule, and says if the silence covers only some of the rule's problems.
+func describeSilencedRule(s wire.Silence) string {
+	if len(s.Subjects) > 0 {
+		return s.Rule + " (known problems only)"
+	}
+	return humanize.ValueOrDash(s.Rule)
 }

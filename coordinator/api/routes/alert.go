@@ -3,6 +3,7 @@ package routes
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (a *api) alertRoutes() []route.Route {
@@ -103,19 +105,45 @@ func (a *api) createSilence(r *http.Request, q wire.SilenceRequest) (wire.Submit
 	if err := checkSilence(q); err != nil {
 		return wire.SubmitReply{}, err
 	}
-	return a.proposeForID(r, wire.CmdPutSilence, wire.PutSilence{Silence: wire.Silence{
+	s := wire.Silence{
 		ID: silenceID(), Rule: q.Rule, Labels: q.Labels, Until: a.Now().UnixMilli() + q.ForMS,
 		By: access.Of(r.Context()).Name, Reason: q.Reason,
-	}})
+	}
+	if q.Alert != "" {
+		if err := limitSilenceToAlert(a.State.Read(), &s, q.Alert); err != nil {
+			return wire.SubmitReply{}, err
+		}
+	}
+	return a.proposeForID(r, wire.CmdPutSilence, wire.PutSilence{Silence: s})
+}
+
+// limitSilenceToAlert makes a silence match only the current subjects of an alert. ref is the alert's ID or ID prefix.
+func limitSilenceToAlert(v *state.View, s *wire.Silence, ref string) error {
+	k, err := findAlert(v, nil, ref)
+	if err != nil {
+		return err
+	}
+	if v.Level() < featurelevel.AlertSubjects {
+		return service.Invalid("a single alert cannot be silenced until the cluster's upgrade is finished; " +
+			"acknowledge the alert, or silence its whole rule")
+	}
+	s.Rule = k.Rule
+	s.Subjects = k.Subjects
+	s.Labels = maps.Clone(k.Labels)
+	delete(s.Labels, "run") // like an acknowledgement, the silence covers further runs of the same job
+	return nil
 }
 
 func checkSilence(q wire.SilenceRequest) error {
+	hasMatcher := q.Rule != "" || len(q.Labels) > 0
 	switch {
 	case strings.TrimSpace(q.Reason) == "":
 		return service.Invalid("a silence needs a reason, so that others know why notifications are suppressed")
 	case q.ForMS < 1 || q.ForMS > maxSilence.Milliseconds():
 		return service.Invalid("the maximum duration of a silence is %d hours, got %d ms", int(maxSilence.Hours()), q.ForMS)
-	case q.All != (q.Rule == "" && len(q.Labels) == 0):
+	case q.Alert != "" && (q.All || hasMatcher):
+		return service.Invalid(`"alert" cannot be combined with "all", "rule" or "labels"`)
+	case q.Alert == "" && q.All == hasMatcher:
 		return service.Invalid("specify which alerts to silence: set either \"all\", or at least one of \"rule\" and \"labels\"")
 	}
 	for name := range q.Labels {

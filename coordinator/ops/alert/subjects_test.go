@@ -121,8 +121,35 @@ func TestDismissal_AcknowledgesIncidentOnceAllJobsAreDismissed(t *testing.T) {
 	fail("b-1", "b")
 	dismiss("a-2")
 	expect("one name is dismissed", wire.AlertFiring, "b-1")
+	if got := w.s.Read().OpenAlerts(nil)[0].Dismissed; got != 1 {
+		t.Errorf("dismissed subjects = %d, want 1 for two runs of one name", got)
+	}
 	dismiss("b-1")
 	expect("both names are dismissed", wire.AlertAcknowledged, "")
 	fail("c-1", "c")
 	expect("another job has failed", wire.AlertFiring, "c-1")
+}
+
+func TestSilence_WithSubjectsCoversOnlyKnownJobs(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("w1")
+	var silences []*wire.Silence
+	noticesAfterFailure := func(id, name string) int {
+		w.run(wire.Job{ID: id, Name: name}, stagekind.Noop, wire.CauseFatal, "broken")
+		w.look()
+		w.after(alert.GroupInterval)
+		open := w.s.Read().OpenAlerts(nil)
+		return len(alert.Due(alert.DueInput{Open: open, Silences: silences, Rules: w.rules, Receivers: []string{"chat"}, Now: w.now}))
+	}
+	noticesAfterFailure("a-1", "a")
+	noticesAfterFailure("b-1", "b")
+	incident := w.s.Read().OpenAlerts(nil)[0]
+	silences = []*wire.Silence{{Rule: incident.Rule, Subjects: incident.Subjects, Until: w.now + time.Hour.Milliseconds()}}
+	if got := noticesAfterFailure("a-2", "a"); got != 0 {
+		t.Errorf("a silenced job failed again: got %d notices, want 0", got)
+	}
+	if got := noticesAfterFailure("c-1", "c"); got != 1 {
+		t.Errorf("another job failed: got %d notices, want 1", got)
+	}
 }

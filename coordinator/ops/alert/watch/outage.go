@@ -83,7 +83,8 @@ func (w *outageWatcher) copyState() {
 	now := time.Now().UnixMilli()
 	for _, s := range v.Silences(nil) {
 		if s.Until > now {
-			w.silences = append(w.silences, &wire.Silence{Rule: s.Rule, Labels: s.Labels, Until: s.Until}) // the reason could name a student
+			// The reason is left out, because it could name a student.
+			w.silences = append(w.silences, &wire.Silence{Rule: s.Rule, Labels: s.Labels, Subjects: s.Subjects, Until: s.Until})
 		}
 	}
 }

@@ -49,3 +49,9 @@ test('a reason starts with its failed gates', () => {
   expect(startWithGates(reason)).toBe('failed gates: auc 0.7000 is below 0.75')
   expect(startWithGates('stage train failed: out of memory')).toBe('stage train failed: out of memory')
 })
+
+test('the total leaves out dismissed problems', () => {
+  const text = 'job a failed: x; job b failed: y. Retry it'
+  const alert = { text, count: 3, subjects: ['a', 'b', 'c'], dismissed: 1 }
+  expect(summarizeAlert(alert)).toBe('Job a failed (2 problems in all).')
+})

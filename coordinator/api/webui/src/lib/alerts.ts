@@ -12,9 +12,9 @@ const failedJob = /^job \S+ failed/
 const firstClause = /^(?:"(?:\\.|[^"\\])*"|(?![:;.](?: |$)).)*/
 
 // summarizeAlert states the newest problem of an alert in one sentence.
-export function summarizeAlert(a: Pick<Alert, 'text' | 'count' | 'subjects'>): string {
+export function summarizeAlert(a: Pick<Alert, 'text' | 'count' | 'subjects' | 'dismissed'>): string {
   const problem = (wrongKeys.exec(a.text) ?? firstClause.exec(a.text))?.[0] ?? ''
-  const problems = a.subjects?.length ?? a.count
+  const problems = (a.subjects?.length ?? a.count) - (a.dismissed ?? 0)
   const total = problems > 1 && a.text.includes('; ') ? ` (${problems} problems in all)` : ''
   return `${problem.charAt(0).toUpperCase()}${problem.slice(1)}${total}.`
 }

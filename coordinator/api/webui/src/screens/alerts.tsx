@@ -41,6 +41,8 @@ function Notification({ id }: { id: string }) {
             <Actions alert={a} />
           </div>
           <p class="note">{a.text}</p>
+          {a.silence && <p>This alert is silenced, so no notifications are sent.</p>}
+          {a.silence && <Silences only={a.silence} />}
         </section>
       )}
     </Loaded>
@@ -102,6 +104,10 @@ export function AlertSummary({ alert }: { alert: Alert }) {
 function Actions({ alert: a }: { alert: Alert }) {
   const operator = useMay('operator')
   if (!operator || a.status === 'resolved') return null
+  const scopes: [value: string, label: string][] = [
+    ['alert', 'Only the current problems of this alert'],
+    ['rule', 'The whole rule, including new problems'],
+  ]
   return (
     <span class="actions">
       {a.status === 'firing' && <Acknowledge alert={a} />}
@@ -112,12 +118,14 @@ function Actions({ alert: a }: { alert: Alert }) {
           title={`Silence ${a.rule}?`}
           text="The alert remains in this list, but no notifications are sent."
           fields={[
+            { name: 'scope', label: 'Scope', choices: scopes },
             { name: 'for_ms', label: 'Duration', choices: lengths },
             { name: 'reason', label: 'Reason' },
           ]}
-          run={({ for_ms, reason }) =>
-            write('/v1/silences', { rule: a.rule, labels: a.labels ?? {}, for_ms: Number(for_ms), reason })
-          }
+          run={({ scope, for_ms, reason }) => {
+            const target = scope === 'rule' ? { rule: a.rule } : { alert: a.id }
+            return write('/v1/silences', { ...target, for_ms: Number(for_ms), reason })
+          }}
         />
       )}
     </span>
@@ -137,11 +145,11 @@ export function Acknowledge({ alert: a }: { alert: Alert }) {
   )
 }
 
-function Silences() {
+function Silences({ only }: { only?: string }) {
   const all = useLive<Silence[]>('/v1/silences')
   const now = useNow()
   const operator = useMay('operator')
-  const open = (all.value ?? []).filter((s) => s.until_ms > now)
+  const open = (all.value ?? []).filter((s) => s.until_ms > now && (!only || s.id === only))
   if (open.length === 0) return null
   return (
     <>
@@ -152,6 +160,7 @@ function Silences() {
             <div>
               <Clamp>
                 {s.rule || 'All alerts'} {Object.values(s.labels ?? {}).join(', ')}
+                {s.subjects && ' (known problems only)'}
               </Clamp>
               <Detail>
                 until {moment(s.until_ms)}, by {s.by || 'an unknown user'}: {s.reason}
