@@ -148,7 +148,7 @@ func findWrongKeys(items []*Finding) {
 			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, from)
 		case f.wasKeyRecentlyWrong():
 			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, 0)
-			f.Reason += " The latest answers look sound, so the key may have been corrected."
+			f.Reason = "The key looked wrong, but may have been corrected. " + f.Reason
 		case f.Finding == wire.ItemFlat && f.Discrimination.High < 0:
 			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, 0)
 		}
