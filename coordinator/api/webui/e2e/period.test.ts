@@ -117,6 +117,7 @@ test('the headline says how many students could be judged', async () => {
     ...Array(3).fill(lessonOf('Ratios', solved, 30)),
   ])
   await show(classHash([...ids, 'nobody']))
+  await page.getByText('1 of 5 students practised').waitFor()
   expect(await page.locator('.takeaway h2').first().innerText()).toBe(
     'No individual student needs help today (1 of 5 could be judged)',
   )

@@ -50,7 +50,7 @@ test('a teacher finds the hardest skill of a class, and who is weakest in it', a
   await page.getByRole('button', { name: 'Show class' }).click()
   const toTeach = page.getByRole('list', { name: 'Teach again' }).locator('strong')
   expect(await toTeach.first().innerText()).toBe(skill)
-  await page.getByText('24 of 24 students practised').waitFor()
+  await page.getByText('24 of 25 students practised').waitFor()
   await page.getByText('No answers from 1 ID: Amara.').waitFor()
   await expectAccessible(page)
 

@@ -105,8 +105,8 @@ function Actions({ alert: a }: { alert: Alert }) {
   const operator = useMay('operator')
   if (!operator || a.status === 'resolved') return null
   const scopes: [value: string, label: string][] = [
-    ['alert', 'Only the current problems of this alert'],
-    ['rule', 'The whole rule, including new problems'],
+    ['alert', 'Current problems only'],
+    ['rule', 'The whole rule'],
   ]
   return (
     <span class="actions">

@@ -71,7 +71,7 @@ function HelpHeadline({ grid, needy, beginners, isPast }: HeadlineProps) {
       </>
     )
   }
-  const total = plural(grid.students.length + grid.absent.length, 'student')
+  const total = plural(grid.listed, 'student')
   const judged = grid.students.length - beginners
   return (
     <>

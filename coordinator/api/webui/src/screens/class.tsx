@@ -141,9 +141,8 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
     <>
       <TimeNotes period={period} date={query.get('at') ?? ''} />
       <p class="period">
-        <strong>{period.text}:</strong> {count(students.length)} of{' '}
-        {plural(students.length + absent.length, 'student')} practised, and{' '}
-        {percent(total.correct / total.answers)} of their answers were correct.
+        <strong>{period.text}:</strong> {count(students.length)} of {plural(grid.listed, 'student')}{' '}
+        practised, and {percent(total.correct / total.answers)} of their answers were correct.
       </p>
       <div class="verdicts">
         <HelpToday grid={grid} isPast={period.isPast} shortId={shortId} linkTo={linkTo} />
