@@ -21,5 +21,7 @@ export default defineConfig({
   // The default deadline of one second is too short for a browser on a busy machine.
   test: { expect: { poll: { timeout: 30_000 } } },
   // "COHORT_ADDR=http://HOST:PORT npm run dev" proxies API requests to that coordinator.
-  server: { proxy: process.env.COHORT_ADDR ? { '^/(v1/|api/|get-artifact)': process.env.COHORT_ADDR } : {} },
+  server: {
+    proxy: process.env.COHORT_ADDR ? { '^/(v1/|api/|live$|get-artifact)': process.env.COHORT_ADDR } : {},
+  },
 })

@@ -132,6 +132,16 @@ export class Cluster {
     this.run('job', 'wait', this.submit(file))
   }
 
+  // whileFrozen suspends the process until `run` ends. Its connections stay open.
+  async whileFrozen(run: () => Promise<void>): Promise<void> {
+    this.process.kill('SIGSTOP')
+    try {
+      await run()
+    } finally {
+      this.process.kill('SIGCONT')
+    }
+  }
+
   async close(): Promise<void> {
     const ended = new Promise((done) => this.process.once('exit', done))
     this.process.kill('SIGTERM')

@@ -40,26 +40,52 @@ function headersOf(init: RequestInit): Headers {
   }
 }
 
-// send sends a request and returns the response. It throws an ApiError if the request fails.
-async function send(path: string, init: RequestInit): Promise<Response> {
-  const headers = headersOf(init)
-  let reply: Response
-  try {
-    reply = await fetch(path, { ...init, headers, cache: 'no-store' })
-  } catch (err) {
-    if (init.signal?.aborted) throw err
-    throw new ApiError('unreachable', 'This coordinator is not responding.')
+// longestWait limits blocking queries. It is below probeLimit, because a probe may have to wait for their connections.
+export const longestWait = '10s'
+const probeLimit = 12_000
+const probeGap = 4_000
+const callLimit = 120_000 // for JSON requests, because a load balancer may send the probes to another coordinator
+const pending = new Set<AbortController>()
+let isProbing = false
+
+// probeWhilePending aborts the pending requests if the coordinator stops responding. A short time limit on each
+// request could not tell an outage from a blocking query, a slow write or a large download.
+async function probeWhilePending(): Promise<void> {
+  isProbing = true
+  for (await sleep(probeGap); pending.size > 0; await sleep(probeGap)) {
+    const signal = AbortSignal.timeout(probeLimit)
+    await fetch('/live', { signal, cache: 'no-store' }).catch(() => {})
+    if (signal.aborted) for (const request of pending) request.abort()
   }
-  if (reply.ok) return reply
-  const error = errorOf(reply, await reply.text())
-  const sentCurrentToken = headers.get('Authorization') === bearer().Authorization?.trim()
-  if (error.code === 'unauthenticated' && sentCurrentToken) forgetToken(error.message)
-  throw error
+  isProbing = false
 }
 
-async function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
-  const reply = await send(path, init)
-  return { value: (await reply.json()) as T, index: Number(reply.headers.get('Cohort-Index') ?? 0) }
+// send sends a request and reads the response with `parse`. It throws an ApiError if the request fails.
+async function send<T>(path: string, init: RequestInit, parse: (reply: Response) => Promise<T>, limit = 0) {
+  const headers = headersOf(init)
+  const request = new AbortController()
+  const signals = [request.signal, init.signal, limit > 0 && AbortSignal.timeout(limit)]
+  const signal = AbortSignal.any(signals.filter((s) => s instanceof AbortSignal))
+  pending.add(request)
+  if (!isProbing) void probeWhilePending()
+  try {
+    const reply = await fetch(path, { ...init, headers, signal, cache: 'no-store' })
+    if (reply.ok) return await parse(reply)
+    const error = errorOf(reply, await reply.text())
+    const sentCurrentToken = headers.get('Authorization') === bearer().Authorization?.trim()
+    if (error.code === 'unauthenticated' && sentCurrentToken) forgetToken(error.message)
+    throw error
+  } catch (err) {
+    if (err instanceof ApiError || init.signal?.aborted) throw err
+    throw new ApiError('unreachable', 'This coordinator is not responding.')
+  } finally {
+    pending.delete(request)
+  }
+}
+
+function call<T>(path: string, init: RequestInit): Promise<Answer<T>> {
+  const indexOf = (reply: Response) => Number(reply.headers.get('Cohort-Index') ?? 0)
+  return send(path, init, async (reply) => ({ value: await reply.json(), index: indexOf(reply) }), callLimit)
 }
 
 function errorOf({ status, headers }: Response, text: string): ApiError {
@@ -88,13 +114,13 @@ export function read<T>(path: string, signal?: AbortSignal): Promise<Answer<T>> 
 }
 
 // download reads a file.
-export async function download(path: string): Promise<Blob> {
-  return (await send(path, {})).blob()
+export function download(path: string): Promise<Blob> {
+  return send(path, {}, (reply) => reply.blob())
 }
 
 // readPrefix reads at most size bytes from the start of a file.
-export async function readPrefix(path: string, size: number, signal: AbortSignal): Promise<Blob> {
-  return (await send(path, { headers: { Range: `bytes=0-${size - 1}` }, signal })).blob()
+export function readPrefix(path: string, size: number, signal: AbortSignal): Promise<Blob> {
+  return send(path, { headers: { Range: `bytes=0-${size - 1}` }, signal }, (reply) => reply.blob())
 }
 
 // writeTime is how long a write is retried while there is no leader or the cluster is overloaded.

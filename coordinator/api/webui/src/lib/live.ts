@@ -1,7 +1,7 @@
 // Hooks that keep API values up to date with blocking queries or polling.
 
 import { useEffect, useState } from 'preact/hooks'
-import { ApiError, read, sleep } from './api'
+import { ApiError, longestWait, read, sleep } from './api'
 import { onToken } from './token'
 
 export interface Live<T> {
@@ -54,7 +54,7 @@ globalThis.document?.addEventListener('visibilitychange', () => {
 
 // visible resolves when the tab is visible. A hidden tab sends no requests, because browsers allow few
 // connections per host.
-function visible(signal: AbortSignal): Promise<void> {
+export function visible(signal: AbortSignal): Promise<void> {
   if (!document.hidden) return Promise.resolve()
   return new Promise((done) => {
     const check = () => {
@@ -156,7 +156,7 @@ function share(path: string, wait: string, turn: unknown, show: (live: Live<unkn
 // useLive follows an API path, or reads nothing if the path is undefined. Some values, such as training
 // progress, are not replicated state, so their changes do not end a blocking query. Use a short `wait` for
 // them.
-export function useLive<T>(path: string | undefined, wait = '20s', turn: unknown = 0): Live<T> {
+export function useLive<T>(path: string | undefined, wait = longestWait, turn: unknown = 0): Live<T> {
   const [live, setLive] = useState<{ path?: string | undefined; now: Live<T> }>({ now: {} })
   useEffect(() => {
     if (!path) return

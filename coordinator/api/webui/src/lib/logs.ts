@@ -1,7 +1,8 @@
 // Follows a job's log.
 
 import { useEffect, useState } from 'preact/hooks'
-import { ApiError, path, read, sleep } from './api'
+import { ApiError, longestWait, path, read, sleep } from './api'
+import { visible } from './live'
 
 export interface LogLine {
   seq: number
@@ -32,8 +33,9 @@ export function useLogs(job: string): Log {
     const follow = async () => {
       let from = 0
       while (!end.signal.aborted) {
+        await visible(end.signal)
         try {
-          const query = `?from=${from}&wait=20s`
+          const query = `?from=${from}&wait=${longestWait}`
           const { value } = await read<{ lines: LogLine[] | null; next: number }>(
             path('jobs', job, 'logs') + query,
             end.signal,

@@ -29,7 +29,7 @@ export function Coordinators({ all }: { all: Live<Coordinator[]> }) {
               id={(c) => c.id}
               rows={list}
               columns={[
-                { head: 'State', cell: (c) => <State of={stateOf(c, list)} /> },
+                { head: 'State', cell: (c) => <State of={all.lost ? 'unknown' : stateOf(c, list)} /> },
                 { head: 'Coordinator', main: true, cell: (c) => c.id },
                 {
                   head: 'Role',

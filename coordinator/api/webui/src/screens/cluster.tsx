@@ -15,8 +15,8 @@ import { GPUs } from './cluster-gpus'
 import { Rounds } from './rounds'
 
 export function Cluster() {
-  const nodes = useLive<Node[]>('/v1/nodes', '10s')
-  const coordinators = useLive<Coordinator[]>('/v1/coordinators', '10s')
+  const nodes = useLive<Node[]>('/v1/nodes')
+  const coordinators = useLive<Coordinator[]>('/v1/coordinators')
   return (
     <>
       <h1>Cluster</h1>
@@ -48,10 +48,7 @@ function Workers({ nodes }: { nodes: Live<Node[]> }) {
               id={(n) => n.id}
               rows={all}
               columns={[
-                {
-                  head: 'State',
-                  cell: (n) => <State of={stateOf(n)} />,
-                },
+                { head: 'State', cell: (n) => <State of={nodes.lost ? 'unknown' : stateOf(n)} /> },
                 {
                   head: 'Worker',
                   main: true,

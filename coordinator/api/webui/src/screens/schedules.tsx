@@ -49,10 +49,7 @@ function order(s: Schedule): number {
 const mostRuns = 20
 
 function One({ schedule: s }: { schedule: Schedule }) {
-  const runs = useLive<Job[]>(
-    `/v1/jobs?name=${encodeURIComponent(s.name)}&by_time=true&limit=${mostRuns}`,
-    '10s',
-  )
+  const runs = useLive<Job[]>(`/v1/jobs?name=${encodeURIComponent(s.name)}&by_time=true&limit=${mostRuns}`)
   const operator = useMay('operator')
   return (
     <section>

@@ -1,4 +1,5 @@
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { ApiError } from '../lib/api'
 
 export interface Field {
   name: string
@@ -56,7 +57,9 @@ export function Ask({ label, confirm, of, title, text, fields = [], bad, plan, r
         dialog.current?.close()
       }
     } catch (err) {
-      setFault(err instanceof Error ? err.message : String(err))
+      const mayApply = err instanceof ApiError && err.code === 'unreachable' && (!plan || planned)
+      const message = err instanceof Error ? err.message : String(err)
+      setFault(mayApply ? `${message} The action may still take effect.` : message)
     }
     setBusy(false)
   }

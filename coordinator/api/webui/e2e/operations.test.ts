@@ -1,0 +1,40 @@
+import type { Browser, Page } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { launch } from './browser'
+import { Cluster } from './cluster'
+
+let cluster: Cluster
+let browser: Browser
+let page: Page
+
+beforeAll(async () => {
+  ;[cluster, browser] = await Promise.all([Cluster.dev(), launch()])
+  page = await browser.newPage()
+}, 60_000)
+
+afterAll(async () => {
+  await browser?.close()
+  await cluster?.close()
+})
+
+const dialog = () => page.getByRole('dialog')
+
+test('a frozen coordinator is reported, ends a waiting dialog, and is used again when it continues', async () => {
+  cluster.submit('name: hourly\nkind: graph\nschedule: "0 * * * *"\nstages: [{name: a, kind: noop}]\n')
+  const schedules = await browser.newPage()
+  await schedules.goto(`${cluster.url}/#/schedules`)
+  await schedules.getByRole('button', { name: 'Pause hourly' }).click()
+  await page.goto(`${cluster.url}/#/cluster`)
+  const ready = page.locator('.state', { hasText: 'ready' })
+  await expect.poll(() => ready.count()).toBe(3)
+  const banner = page.getByRole('banner').getByText('This coordinator is not responding')
+  await cluster.whileFrozen(async () => {
+    await schedules.getByRole('dialog').getByRole('button', { name: 'Pause' }).click()
+    await banner.waitFor()
+    await expect.poll(() => ready.count()).toBe(0)
+    await schedules.getByRole('dialog').getByText('The action may still take effect.').waitFor()
+  })
+  await schedules.close()
+  await banner.waitFor({ state: 'detached' })
+  await expect.poll(() => ready.count()).toBe(3)
+}, 120_000)
