@@ -38,3 +38,16 @@ test('a frozen coordinator is reported, ends a waiting dialog, and is used again
   await banner.waitFor({ state: 'detached' })
   await expect.poll(() => ready.count()).toBe(3)
 }, 120_000)
+
+test('the drain dialog promises no move for the last worker', async () => {
+  await page.goto(`${cluster.url}/#/cluster`)
+  const drain = page.getByRole('button', { name: /^Drain / })
+  await drain.first().click()
+  expect(await dialog().innerText()).toContain('move to other workers')
+  await dialog().getByRole('button', { name: 'Drain' }).click()
+  await page.getByRole('button', { name: /^Undrain / }).waitFor()
+  await drain.click()
+  expect(await dialog().innerText()).toContain('No other worker can take over')
+  expect(await dialog().innerText()).not.toContain('move')
+  await dialog().getByRole('button', { name: 'Cancel' }).click()
+})

@@ -64,7 +64,7 @@ function Workers({ nodes }: { nodes: Live<Node[]> }) {
                 { head: 'Memory', cell: (n) => <Memory of={n} /> },
                 { head: 'GPUs', wide: true, cell: (n) => n.gpus?.length || '–' },
                 { head: 'Kernels', wide: true, cell: (n) => n.kernels },
-                ...(operator ? [{ head: 'Actions', cell: (n: Node) => <Drain node={n} /> }] : []),
+                ...(operator ? [{ head: 'Actions', cell: (n: Node) => <Drain node={n} all={all} /> }] : []),
               ]}
             />
           )
@@ -155,7 +155,7 @@ function Share({ used, all, text, what }: ShareProps) {
   return <Bar share={all > 0 ? used / all : 0} label={`${text(used)} of ${text(all)} ${what}`} tone={tone} />
 }
 
-function Drain({ node: n }: { node: Node }) {
+function Drain({ node: n, all }: { node: Node; all: Node[] }) {
   if (n.status === 'down') return null
   if (n.status === 'draining') {
     return (
@@ -167,12 +167,15 @@ function Drain({ node: n }: { node: Node }) {
       />
     )
   }
+  const effect = all.some((other) => other !== n && other.pool === n.pool && stateOf(other) === 'ready')
+    ? 'The worker gets no new tasks. Training and replicas move to other workers without losing progress.'
+    : 'No other worker can take over. Training pauses, new tasks wait, and replicas keep serving here.'
   return (
     <Ask
       label="Drain"
       of={n.id}
       title={`Drain ${n.id}?`}
-      text="The worker is taken out of service. Its tasks move to other workers without losing progress. A restart of the worker ends the drain."
+      text={`${effect} Other stages run to their end. A restart of the worker ends the drain.`}
       run={() => write(path('nodes', n.id, 'drain'))}
     />
   )
