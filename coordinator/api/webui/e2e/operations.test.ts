@@ -51,3 +51,14 @@ test('the drain dialog promises no move for the last worker', async () => {
   expect(await dialog().innerText()).not.toContain('move')
   await dialog().getByRole('button', { name: 'Cancel' }).click()
 })
+
+test('a log search says that it found nothing', async () => {
+  const id = cluster.submit('name: quiet\nkind: graph\nstages: [{name: a, kind: noop}]\n')
+  const lines = [{ seq: 0, time_ms: Date.now(), task: `${id}/a/0`, text: 'epoch 1 is done' }]
+  await page.route(/\/logs\?from=0&/, (route) => route.fulfill({ json: { lines, next: 1 } }))
+  await page.goto(`${cluster.url}/#/jobs/${id}/logs`)
+  await page.getByRole('searchbox').fill('panic')
+  await page.getByText('No log lines match the search.').waitFor()
+  await page.getByRole('searchbox').fill('epoch')
+  await page.getByRole('log').getByText('epoch 1 is done').waitFor()
+})

@@ -55,6 +55,8 @@ export function Logs({ job }: { job: Job }) {
       )}
       {log.lines.length === 0 ? (
         <Hint title="No log output yet">Output appears here as soon as a task writes it.</Hint>
+      ) : lines.length === 0 ? (
+        <p role="status">No log lines match the search.</p>
       ) : (
         <pre
           class="log"
