@@ -62,3 +62,16 @@ test('a log search says that it found nothing', async () => {
   await page.getByRole('searchbox').fill('epoch')
   await page.getByRole('log').getByText('epoch 1 is done').waitFor()
 })
+
+test("a reversed backfill range is explained with the user's dates", async () => {
+  cluster.submit('name: yearly\nkind: graph\nschedule: "0 3 1 9 *"\nstages: [{name: a, kind: noop}]\n')
+  await page.goto(`${cluster.url}/#/schedules/yearly`)
+  await page.getByRole('button', { name: 'Backfill yearly' }).click()
+  await dialog().getByLabel('First day').fill('2026-03-10')
+  await dialog().getByLabel('Last day').fill('2026-03-03')
+  await dialog().getByRole('button', { name: 'Preview' }).click()
+  expect(await dialog().getByRole('alert').innerText()).toMatch(
+    /first day \(2026-03-10\).*last day \(2026-03-03\)/,
+  )
+  await dialog().getByRole('button', { name: 'Cancel' }).click()
+})

@@ -13,9 +13,10 @@ const week = 7 * 86_400_000
 // rangeOf returns the backfill request for the days from `first` to `last`, inclusive. A backfill cannot
 // cover the future, so a range that includes today has no end, and the coordinator uses its own clock.
 function rangeOf(values: Record<string, string>, today: string) {
-  const last = values.last ?? today
+  const { first = today, last = today } = values
+  if (first > last) throw new Error(`The first day (${first}) must not be after the last day (${last}).`)
   return {
-    from: values.first,
+    from: first,
     to: last < today ? dayAfter(last) : '',
     parallel: Number(values.parallel),
     stop_on_failure: values.failure === 'stop',
