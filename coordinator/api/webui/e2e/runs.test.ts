@@ -198,7 +198,7 @@ test.each([
   await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
   await page.goto(`${cluster.url}/#/runs?experiment=${churn.experiment}`)
   const time = new Date(logged).toISOString().slice(11, 16)
-  const silence = page.getByText(new RegExp(`nothing logged since (\\d+ \\w+, )?${time}, ${age} ago`))
+  const silence = page.getByText(new RegExp(`nothing logged since (\\d+ \\w+ \\d+, )?${time}, ${age} ago`))
   await silence.waitFor()
   await expectAccessible(page)
   await page.getByRole('link', { name: 'deeper' }).click()

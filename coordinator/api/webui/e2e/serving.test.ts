@@ -176,7 +176,9 @@ test('a backfill says what it runs, and then runs it', async () => {
   await dialog.getByLabel('Last day').fill('2026-03-03')
   await dialog.getByRole('button', { name: 'Preview' }).click()
   const at = `${String(distantHour).padStart(2, '0')}:00`
-  await dialog.getByText(`The backfill starts 3 runs, from Sun 1 Mar, ${at} to Tue 3 Mar, ${at}`).waitFor()
+  await dialog
+    .getByText(`The backfill starts 3 runs, from Sun 1 Mar 2026, ${at} to Tue 3 Mar 2026, ${at}`)
+    .waitFor()
   await dialog.getByRole('button', { name: 'Backfill' }).click()
   await page.getByText('3 of 3 runs done').waitFor()
   await expectAccessible(page)
@@ -232,14 +234,14 @@ test("the grid uses the schedule's time zone, and a backfill does not displace t
   await tab.goto(`${cluster.url}/#/schedules/tokyo`)
   await tab.getByText('20 of 20 runs done').waitFor()
   await tab
-    .getByText(/31 Dec, 15:00 local time/)
+    .getByText(/31 Dec \d{4}, 15:00 local time/)
     .first()
     .waitFor()
   const heads = () => tab.getByRole('columnheader').allTextContents()
   await expect.poll(async () => (await heads()).length).toBe(21)
   expect((await heads())[0]).toBe('Run (Asia/Tokyo)')
   expect((await heads()).at(-1)).toContain(latest)
-  await expect.poll(async () => (await heads()).at(-2)).toMatch(/^01-01 08:30 /)
+  await expect.poll(async () => (await heads()).at(-2)).toMatch(/^2019 01-01 08:30 /)
   await tab.close()
 })
 

@@ -58,6 +58,6 @@ test('numbers and files of any size are short', () => {
 })
 
 test('a calendar has the time of its zone', () => {
-  expect(calendarTime(Date.UTC(2026, 11, 31, 23, 30), 'Europe/Berlin')).toBe('Fri 1 Jan, 00:30')
+  expect(calendarTime(Date.UTC(2026, 11, 31, 23, 30), 'Europe/Berlin')).toBe('Fri 1 Jan 2027, 00:30')
   expect(dayAfter('2028-02-28') + dayAfter('2026-12-31')).toBe('2028-02-292027-01-01')
 })

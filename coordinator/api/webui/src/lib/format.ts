@@ -50,19 +50,20 @@ export function clockTime(ms: number): string {
   return moment(ms).slice(11, 16)
 }
 
-// calendarTime formats a time as "Mon 21 Dec, 03:00".
+// calendarTime formats a time as "Mon 21 Dec 2026, 03:00".
 export function calendarTime(ms: number, zone?: string): string {
   const day = new Intl.DateTimeFormat('en-GB', {
     weekday: 'short',
     day: 'numeric',
     month: 'short',
+    year: 'numeric',
     hour: '2-digit',
     minute: '2-digit',
     hourCycle: 'h23',
     ...(zone && { timeZone: zone }),
   })
   const part = Object.fromEntries(day.formatToParts(ms).map((p) => [p.type, p.value]))
-  return `${part.weekday} ${part.day} ${part.month}, ${part.hour}:${part.minute}`
+  return `${part.weekday} ${part.day} ${part.month} ${part.year}, ${part.hour}:${part.minute}`
 }
 
 // dayAfter returns the next date. Both dates have the form "2026-12-31".

@@ -27,6 +27,7 @@ export function RunGrid({ runs, zone }: { runs: Job[]; zone: string }) {
   const columns = runs.toSorted((a, b) => timeOf(a) - timeOf(b))
   const dayOf = (run: Job) => moment(timeOf(run), zone).slice(0, 10)
   const shareDay = new Set(runs.map(dayOf)).size < runs.length
+  const showsYear = runs.some((run) => !dayOf(run).startsWith(moment(Date.now(), zone).slice(0, 4)))
   const longest = Math.max(...columns.map(lengthOf))
   const reused = runs.some((run) => run.stages?.some((s) => s.reused))
   return (
@@ -40,6 +41,7 @@ export function RunGrid({ runs, zone }: { runs: Job[]; zone: string }) {
               {columns.map((run) => (
                 <th key={run.id} scope="col">
                   <a href={link(['jobs', run.id])} title={run.id}>
+                    {showsYear && <span class="time">{dayOf(run).slice(0, 4)} </span>}
                     {dayOf(run).slice(5)}
                     {shareDay && <span class="time"> {moment(timeOf(run), zone).slice(11, 16)}</span>}
                     <span class="unseen"> {run.id}</span>
