@@ -50,6 +50,20 @@ test('the example request gets a prediction and records nothing, and the table f
   expect(students).toEqual([])
 })
 
+test('the Models screens show a rollout, with a link', async () => {
+  const rollout = { name: 'rolling out: 10 % of students' }
+  await show('models', 'Models')
+  await page.locator('[data-head="Newest"]').getByRole('link', rollout).waitFor()
+  await show(`models/${model}`, model)
+  const row = page.getByRole('row', { name: `${model} @2` })
+  await row.getByRole('link', rollout).waitFor()
+  expect(await page.getByRole('link', rollout).count()).toBe(1)
+  expect(await row.getByRole('button', { name: 'Promote' }).count()).toBe(0)
+  await expectAccessible(page)
+  await row.getByRole('link', rollout).click()
+  await awaitScreen(page, 'Serving')
+})
+
 test('a canary gets its next step, and is rolled back', async () => {
   await show('serving', 'Serving')
   const shareOf = (version: number) =>

@@ -13,7 +13,7 @@ import { Table } from '../ui/table'
 import { MasteryTarget } from './mastery-target'
 import { History } from './model-history'
 import { RollBack } from './model-rollback'
-import { Promote } from './promote'
+import { Promote, Rollout } from './promote'
 import { VersionScreen } from './version'
 
 export function Models({ route }: { route: Route }) {
@@ -98,6 +98,7 @@ function VersionSummary({ model, version }: { model: Model; version: number | un
           <small>
             <DateTime ms={found.created_ms} />
           </small>
+          <Rollout version={found} />
         </>
       )}
     </div>
@@ -146,7 +147,7 @@ function ModelScreen({ name }: { name: string }) {
                 main: true,
                 cell: (v) => <VersionLink model={m.name} version={v.version} />,
               },
-              { head: 'Stage', cell: (v) => <State of={v.stage} text={describeStage(m, v)} /> },
+              { head: 'Stage', cell: (v) => <Stage model={m} version={v} /> },
               { head: 'AUC', num: true, cell: (v) => (v.starter ? 'starter' : decimal(v.auc)) },
               {
                 head: 'Registered',
@@ -193,8 +194,13 @@ function ModelScreen({ name }: { name: string }) {
   )
 }
 
-function describeStage(m: ModelView, v: Version): string {
-  return m.rollbacks?.some((r) => r.version === v.version) ? `${v.stage}, rolled back` : v.stage
+function Stage({ model: m, version: v }: { model: ModelView; version: Version }) {
+  const text = m.rollbacks?.some((r) => r.version === v.version) ? `${v.stage}, rolled back` : v.stage
+  return (
+    <>
+      <State of={v.stage} text={text} /> <Rollout version={v} />
+    </>
+  )
 }
 
 function ProductionTarget({ version: v }: { version: Version | undefined }) {
