@@ -9,6 +9,8 @@ type LiveStats struct {
 	Requests int64   `json:"requests"`
 	Errors   int64   `json:"errors"`           // requests that no replica served successfully
 	P99MS    float64 `json:"p99_ms,omitempty"` // 0 if there were no requests
+	// Rate is the number of requests per second. It is absent if there were no requests.
+	Rate float64 `json:"requests_per_second,omitempty"`
 	// Predicted is the sum of the probabilities that were predicted for the incoming answers. Right is the number of
 	// correct answers, and Answers is the total number.
 	Predicted float64 `json:"predicted"`

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"math/bits"
 	"sync"
 	"time"
@@ -116,7 +117,7 @@ func (m *meter) addAnswer(p float64, correct bool) {
 func (m *meter) window(now time.Time) wire.LiveWindow {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	windowStart := now.Add(-windowSeconds * time.Second)
+	windowStart := time.Unix(now.Unix()-windowSeconds+1, 0) // the current second is incomplete
 	w := wire.LiveWindow{
 		Since:   max(m.created.UnixMilli(), windowStart.UnixMilli()),
 		Latency: make([]int64, latencyBuckets),
@@ -133,6 +134,8 @@ func (m *meter) window(now time.Time) wire.LiveWindow {
 			w.Latency[bucket] += count
 		}
 	}
+	length := max(now.Sub(time.UnixMilli(w.Since)), time.Second) // a new meter's first request is not a burst
+	w.Rate = float64(w.Requests) / length.Seconds()
 
 	for _, answer := range m.answers {
 		if answer.at == 0 || now.UnixNano()-answer.at > int64(answerAge) {
@@ -184,6 +187,7 @@ func liveStatistics(v int, windows []wire.LiveWindow) wire.LiveStats {
 			s.Since = w.Since
 		}
 		s.Requests += w.Requests
+		s.Rate += cmp.Or(w.Rate, float64(w.Requests)/windowSeconds)
 		s.Errors += w.Errors
 		s.Predicted += w.Predicted
 		s.Right += w.Right

@@ -179,3 +179,26 @@ func TestGateway_DoesNotPenalizeReplicaForIndexError(t *testing.T) {
 		}
 	}
 }
+
+func TestMeter_SteadyTrafficHasASteadyRate(t *testing.T) {
+	now := time.Unix(1_000_000, 0)
+	m := &meter{created: now}
+	for k := range 300 {
+		m.addRequest(now, time.Millisecond, false)
+		now = now.Add(100 * time.Millisecond)
+		got := liveStatistics(1, []wire.LiveWindow{m.window(now)}).Rate
+		if k >= 10 && math.Abs(got-10) > 0.01 {
+			t.Fatalf("rate after %d requests = %.2f, want 10", k+1, got)
+		}
+	}
+}
+
+func TestLiveStatistics_AddsTheRatesOfGateways(t *testing.T) {
+	windows := []wire.LiveWindow{
+		{Requests: 8, Rate: 4}, // started two seconds ago
+		{Requests: 30},         // runs an older release
+	}
+	if got := liveStatistics(1, windows).Rate; got != 7 {
+		t.Errorf("rate = %v, want 7", got)
+	}
+}

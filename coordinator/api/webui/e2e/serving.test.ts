@@ -137,6 +137,19 @@ test('the traffic is charted, with the steps of rollouts', async () => {
   await expectAccessible(page)
 })
 
+test("the request rate does not depend on the browser's clock", async () => {
+  const tab = await browser.newPage()
+  await tab.clock.setFixedTime(Date.now() + 3_600_000)
+  await tab.goto(`${cluster.url}/#/serving`)
+  const cell = tab.getByRole('row', { name: `${model} @1` }).locator('[data-head="Requests/s"]')
+  const rateAfterRequests = async () => {
+    await sendAnswers(cluster, ['bob'], 5)
+    return Number(await cell.innerText())
+  }
+  await expect.poll(rateAfterRequests, { interval: 500 }).toBeGreaterThan(1)
+  await tab.close()
+})
+
 test('a production version that has a part of the traffic is not said to be idle', async () => {
   const token = join(cluster.folder, 'data', 'admin.token')
   cluster.run('model', 'promote', `${model}@2`, '--force', '--reason', 'the exam', '--token-file', token)

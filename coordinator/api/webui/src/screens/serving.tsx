@@ -126,7 +126,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
               cell: (v) => <Bar share={v.percent / 100} label={`${v.percent} %`} tone="good" />,
             },
             { head: 'Replicas', num: true, cell: (v) => `${v.ready} of ${v.wanted}` },
-            { head: 'Requests/s', tip: recentRequests, num: true, cell: (v) => rate(v.live, now) },
+            { head: 'Requests/s', tip: recentRequests, num: true, cell: (v) => rate(v.live) },
             { head: 'Errors', tip: recentRequests, num: true, cell: (v) => errors(v.live) },
             {
               head: 'p99 latency',
@@ -180,9 +180,8 @@ function describeMove(d: Deployment, now: number): string {
   return facts.filter(Boolean).join('; ')
 }
 
-function rate(live: LiveStats | undefined, now: number): string {
-  const seconds = live ? (now - live.since_ms) / 1_000 : 0
-  return live && seconds > 0 ? decimal(live.requests / Math.max(1, seconds), 1) : '–'
+function rate(live: LiveStats | undefined): string {
+  return decimal(live?.requests === 0 ? 0 : live?.requests_per_second, 1)
 }
 
 function errors(live: LiveStats | undefined): string {
