@@ -24,7 +24,7 @@ package wire
 type ModelView struct {
 	Model
 	List []ModelVersion `json:"list"`
-	// Cautions says, by version, why a version should not be deployed: it was rolled back, or it failed a gate.
+	// Cautions says, by version, why a version should not be deployed: it was rolled back, or its rollout would be refused.
 	Cautions map[int]string `json:"cautions,omitempty"`
 }
 

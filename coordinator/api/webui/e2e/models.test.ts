@@ -66,6 +66,20 @@ test('a version is promoted if it passes its gates', async () => {
   await page.getByText('browser promoted version 1 to production').waitFor()
 })
 
+test('the deploy dialog marks a version that must be evaluated again, and does not preselect it', async () => {
+  const file = (seed: number) =>
+    pipeline(0.1, seed).replace('model: dkt', 'model: stale').replace('weekly', 'stale')
+  cluster.runJob(file(1))
+  cluster.runJob(file(2))
+  cluster.run('model', 'promote', 'stale@1')
+  const tab = await browser.newPage()
+  await tab.goto(`${cluster.url}/#/serving`)
+  await tab.getByRole('button', { name: 'Deploy a version of stale' }).click()
+  expect(await tab.getByRole('option').first().textContent()).toMatch(/^2, must be evaluated again, /)
+  expect(await tab.getByRole('combobox').inputValue()).toBe('1')
+  await tab.close()
+})
+
 test('a version that was compared with another one is refused, and production is rolled back', async () => {
   const token = join(cluster.folder, 'data', 'admin.token')
   const force = ['--force', '--reason', 'the exam', '--token-file', token]
