@@ -92,7 +92,7 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	times = line.Between(b.From, b.To, periodic.MaxBackfillRuns+1)
 	switch {
 	case len(times) == 0:
-		return nil, service.Invalid("the schedule has no runs from %s to %s", q.From, q.To)
+		return nil, service.Invalid("the schedule has no runs at or after %s and before %s", q.From, q.To)
 	case len(times) > periodic.MaxBackfillRuns:
 		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range",
 			periodic.MaxBackfillRuns, q.From, q.To)

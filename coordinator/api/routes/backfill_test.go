@@ -50,6 +50,11 @@ func TestPlanBackfill_ReportsRunsWithoutStartingThem(t *testing.T) {
 	if _, err := b.api.PlanBackfill(ctx, "nightly", q); code(err) != wire.CodeInvalid {
 		t.Errorf("an empty range: %v", err)
 	}
+	q.To = "2026-03-28T01:00:00+01:00"
+	_, err = b.api.PlanBackfill(ctx, "nightly", q)
+	if err == nil || !strings.Contains(err.Error(), "before "+q.To) {
+		t.Errorf("a range without runs: error = %v, want it to say that the end is exclusive", err)
+	}
 }
 
 func TestSchedule_ReportsNextRunTimes(t *testing.T) {
