@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -116,14 +115,14 @@ func (p *program) warnIfEncrypted(ctx context.Context, api *client.Client) {
 	}
 }
 
-// checkBackupOwner refuses a user whose files would lock another user out of the backups in a local directory. The
-// backups count, not the directory, in which root may always have saved.
+// checkBackupOwner refuses a user whose files would lock another user out of the backups in a local directory.
 func checkBackupOwner(where string) error {
-	blobs := filepath.Join(where, backup.BlobDir)
-	if info, _ := os.Stat(blobs); info == nil { // a bucket, a file, or a directory without backups
-		return nil
+	for _, dir := range backup.OwnedDirs(where) {
+		if err := node.CheckOwner(dir); err != nil {
+			return err
+		}
 	}
-	return node.CheckOwner(blobs)
+	return nil
 }
 
 // lockRetryInterval is the retry interval for saving to a locked backup location.

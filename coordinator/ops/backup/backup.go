@@ -100,6 +100,7 @@ type Writer interface {
 }
 
 const (
+	blobDir        = "blobs/"
 	partDir        = "parts/"
 	manifestDir    = "snapshots/"
 	manifestSuffix = ".json"
@@ -107,10 +108,7 @@ const (
 	nameTimeLayout = "20060102T150405.000Z"
 )
 
-// BlobDir is the directory of a backup location that holds the blobs of all its snapshots.
-const BlobDir = "blobs/"
-
-func blobFile(hash string) string { return BlobDir + hash[:2] + "/" + hash }
+func blobFile(hash string) string { return blobDir + hash[:2] + "/" + hash }
 func partFile(hash string) string { return partDir + hash[:2] + "/" + hash }
 
 func hashOf(data []byte) string {

@@ -87,6 +87,27 @@ func saveToStore(ctx context.Context, from Cluster, to archive.Store, keys atres
 	return Save(ctx, from, lockedWriter{encryptFiles(to, keys), lock}, report)
 }
 
+// OwnedDirs returns the directories whose owners own a backup location. These are the subdirectories that hold snapshots,
+// encrypted or not, because root may always have saved in another user's directory. Without snapshots, the location
+// itself counts. A bucket, a file and an unreadable directory have no such directories.
+func OwnedDirs(location string) (dirs []string) {
+	entries, err := os.ReadDir(location)
+	if err != nil {
+		return nil
+	}
+	for _, entry := range entries {
+		name := entry.Name() + "/"
+		isEncrypted := entry.IsDir() && strings.HasPrefix(name, encryptedPrefix)
+		if isEncrypted || name == blobDir || name == partDir || name == manifestDir {
+			dirs = append(dirs, filepath.Join(location, name))
+		}
+	}
+	if len(dirs) == 0 {
+		return []string{location}
+	}
+	return dirs
+}
+
 // DirLocation returns location in a form that names a directory, even if the directory does not exist yet. It
 // appends a slash to a path, because SaveTo would otherwise create a zip file. A URL is returned unchanged: it always
 // names a directory or bucket, and may end in query parameters.

@@ -165,7 +165,7 @@ func (s *survey) dirs() []string {
 // first.
 func (s *survey) readManifests(ctx context.Context) (all []storedManifest, err error) {
 	for _, dir := range s.dirs() {
-		for _, kind := range []string{BlobDir, partDir, manifestDir} {
+		for _, kind := range []string{blobDir, partDir, manifestDir} {
 			if err := s.store.ListFiles(ctx, dir+kind, func(f archive.File) { s.files[f.Name] = f }); err != nil {
 				return nil, err
 			}
@@ -236,7 +236,7 @@ func readBlobFiles(parts *textReader, hash, dir string) (names []string, err err
 func (s *survey) unneeded() (names []string) {
 	for _, dir := range s.dirs() {
 		for name, f := range s.files {
-			inDir := strings.HasPrefix(name, dir+BlobDir) || strings.HasPrefix(name, dir+partDir)
+			inDir := strings.HasPrefix(name, dir+blobDir) || strings.HasPrefix(name, dir+partDir)
 			if inDir && !s.needed[name] && s.now.Sub(f.Modified) > saveLockExpiry {
 				names = append(names, name)
 			}

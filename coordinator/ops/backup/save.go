@@ -61,7 +61,7 @@ func (s Saved) Backup(location string) wire.Backup {
 // snapshots. If the error wraps ErrIncomplete, the snapshot was still saved, and the result describes it.
 func Save(ctx context.Context, from Cluster, to Writer, report Report) (Saved, error) {
 	s := &saver{from: from, to: to, report: report, unverified: map[string]bool{}, stored: map[string]int64{}}
-	for _, prefix := range []string{BlobDir, partDir} {
+	for _, prefix := range []string{blobDir, partDir} {
 		if err := to.List(ctx, prefix, func(name string, _ int64) { s.unverified[name] = true }); err != nil {
 			return Saved{}, err
 		}
