@@ -41,6 +41,19 @@ func TestJobInit_PipelineTemplateHasCourseGroupsAndMasterySettings(t *testing.T)
 	}
 }
 
+func TestJobInit_TemplatesLeaveTheMaskKeyToTheCluster(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"job", "pipeline", "features", "course"} {
+		s, err := jobfile.ParseSpec("job.yaml", []byte(cohort(t, "", nil, "job", "init", kind).out))
+		if err != nil {
+			t.Fatalf("%s: %v", kind, err)
+		}
+		if s.Mask.Key != "" {
+			t.Errorf("%s: mask.key = %q, want none", kind, s.Mask.Key)
+		}
+	}
+}
+
 func TestJobInit_NamesTheJobAndPrintsTheImportsWarnings(t *testing.T) {
 	t.Parallel()
 	log := write(t, "Übung größe.csv", "student,skill,correct,time\nann,add,1,1\nann,,1,2\nann,add,0,3\n")

@@ -12,7 +12,6 @@ import (
 
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/jobfile"
-	"cohort/dataplane/mask"
 )
 
 // A schoolCalendar says what happens on each day. Days count from 0.
@@ -137,7 +136,6 @@ func (y *unattendedYear) passDay(calendar schoolCalendar) {
 // The job files are the templates. Only the runs on a broken export may fail or alert, and every history is complete.
 // COHORT_WHOLE_YEAR=1 selects the long calendar.
 func TestSchoolYear_TemplatesRetrainUnattended(t *testing.T) {
-	t.Setenv("MASK_KEY", mask.DefaultKey)
 	calendar := shortCalendar()
 	if os.Getenv("COHORT_WHOLE_YEAR") != "" {
 		calendar = wholeCalendar()

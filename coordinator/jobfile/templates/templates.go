@@ -38,7 +38,6 @@ data:
   # further columns: elapsed: response_ms, elapsed_unit: ms
   # to report accuracy for each group of students, add to columns: groups: [school, grade]
   multi_skill: combine
-mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs
 validate:                              # data quality gates; a failed gate stops the pipeline
   completeness: 0.95                   # minimum fraction of rows that are complete events
   nulls: 0.05                          # maximum fraction of empty values in a column
@@ -101,7 +100,6 @@ data:
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
   # for the features of response times, add to columns: elapsed: response_ms, elapsed_unit: ms
   # filter: [{column: type, keep: [answer]}]   # if the source also has other events, such as logins
-mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs
 validate:                              # data quality gates; after a failed gate, the previous tables stay current
   completeness: 0.95                   # minimum fraction of rows that are complete events
   nulls: 0.05                          # maximum fraction of empty values in a column
