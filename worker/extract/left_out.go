@@ -69,8 +69,9 @@ const warnAboveFraction = 0.05
 // datasetWarnings returns warnings about answers that were corrected, or whose order or number is uncertain.
 func datasetWarnings(f lake.Found) (all []string) {
 	if f.Corrected > 0 {
-		all = append(all, fmt.Sprintf("%d records contradict another record about whether an answer was correct: the newest record is "+
-			"used; to use the first, set data.columns.updated: $first", f.Corrected))
+		all = append(all, fmt.Sprintf("%s another record about whether an answer was correct: the newest record is "+
+			"used; to use the first, set data.columns.updated: $first",
+			formatCount(f.Corrected, "record contradicts", "records contradict")))
 	}
 	threshold := int64(warnAboveFraction * float64(f.Answers))
 	if f.Unordered > threshold {

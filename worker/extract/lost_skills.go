@@ -2,7 +2,6 @@ package extract
 
 import (
 	"context"
-	"fmt"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -38,7 +37,8 @@ func checkLostSkills(ctx context.Context, c *config, o outcome) (warnings []stri
 	case !isAccepted:
 		return nil, refuseLostSkills(narrowed, o.decided.events, consent)
 	case narrowed > 0:
-		return []string{fmt.Sprintf("accepted that %d answers lose skills and gain none", narrowed)}, nil
+		lost := formatCount(narrowed, "answer loses skills and gains none", "answers lose skills and gain none")
+		return []string{"accepted that " + lost}, nil
 	}
 	return nil, nil
 }

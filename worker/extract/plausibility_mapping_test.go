@@ -30,8 +30,8 @@ func TestCheckMapping_WarnsOfImplausibleResults(t *testing.T) {
 		"a student's date":  {head + ",since\nann,a,s,1,1,2025-01-07\nann,b,s,0,2,2025-01-07\n", ""},
 		"times are dates":   {head + ",done\nann,a,s,1,2025-01-06,2025-01-07\nann,b,s,0,2025-01-07,2025-01-08\n", ""},
 
-		"contradiction":        {head + "\nann,a,sets,1,5\nann,a,maps,0,5\n", "1 rows contradict"},
-		"same skill":           {head + "\nann,a,sets,1,5\nann,a,sets,0,5\n", "1 rows contradict"},
+		"contradiction":        {head + "\nann,a,sets,1,5\nann,a,maps,0,5\n", "1 row contradicts"},
+		"same skill":           {head + "\nann,a,sets,1,5\nann,a,sets,0,5\n", "1 row contradicts"},
 		"a row for each skill": {head + "\nann,1,sets,1,5\nann,1,maps,1,5\nann,2,sets,0,6\nann,2,maps,0,6\n", ""},
 		"numbers restart":      {longLog("ann,1,sets ann,2,sets ann,1,maps ann,2,maps"), "'skill + problem'"},
 

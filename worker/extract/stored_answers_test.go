@@ -216,7 +216,7 @@ func TestUpgrade_ReturnsTeamAnswersWithoutNewRecords(t *testing.T) {
 
 	upgraded := p.extract()
 	p.expectEvents(upgraded, teamWeek())
-	p.expectResult(upgraded, "1 answers have a newer record with the same ID and time", true)
+	p.expectResult(upgraded, "1 answer has a newer record with the same ID and time", true)
 	p.send(mistagged(week(1)[2:])) // outdated records
 	p.expectEvents(p.extract(), teamWeek())
 }

@@ -16,8 +16,9 @@ func warnOfTableRevisions(c *config, carried carriedOver) []string {
 		return nil
 	}
 	if changed := carried.revisions.Changed; columns.Updated == settings.FirstRecord && changed > 0 {
-		return []string{fmt.Sprintf("updated rows have replaced %d stored answers. data.columns.updated: %s chooses only among the table's "+
-			"current rows. To keep first tries, read a table that has a row for each try", changed, settings.FirstRecord)}
+		return []string{fmt.Sprintf("updated rows have replaced %s. data.columns.updated: %s chooses only among the table's "+
+			"current rows. To keep first tries, read a table that has a row for each try",
+			formatCount(changed, "stored answer", "stored answers"), settings.FirstRecord)}
 	}
 	key := c.source.Postgres.Filled().Key
 	hasOneRowPerID := detect.ContainsColumn(schema.OperandNames(columns.ID), key)
