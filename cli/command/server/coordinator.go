@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -102,9 +103,12 @@ func (p *program) coordinator(c *cli.Context) error {
 			return errors.Join(err, closingError(n.Close()))
 		}
 	}
-	path = filepath.Join(f.DataDir, keys.AdminTokenFile)
-	if _, err := os.Stat(path); strings.HasPrefix(n.URL(), "https://") && (bootstraps || err == nil) {
-		p.Inform("to log in as the first admin, run: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))
+	addr, hasTLS := strings.CutPrefix(n.URL(), "https://")
+	var tokenChecks <-chan time.Time // a new cluster writes the token's file only after it has elected a leader
+	if hasTLS {
+		if announced := p.announceLogin(f.DataDir, addr); !announced && bootstraps {
+			tokenChecks = time.Tick(tokenCheckInterval)
+		}
 	}
 	service := systemd.Report(c.Context, p.Env, n, log.Logger)
 	for {
@@ -118,8 +122,25 @@ func (p *program) coordinator(c *cli.Context) error {
 			return errors.Join(err, closingError(n.Close()))
 		case <-hangup:
 			service.Reload(func() { p.reloadCoordinator(c, n, log, &f) })
+		case <-tokenChecks:
+			if p.announceLogin(f.DataDir, addr) {
+				tokenChecks = nil
+			}
 		}
 	}
+}
+
+// tokenCheckInterval is how often a new cluster's coordinator looks for the first admin's token.
+const tokenCheckInterval = 100 * time.Millisecond
+
+// announceLogin prints the first admin's login command if the token's file exists, and reports whether it has printed it.
+func (p *program) announceLogin(dataDir, addr string) bool {
+	path := filepath.Join(dataDir, keys.AdminTokenFile)
+	if _, err := os.Stat(path); err != nil {
+		return false
+	}
+	p.Inform("to log in as the first admin, run: cohort login --token-file %s %s", path, addr)
+	return true
 }
 
 // hasNoJoinAddresses rereads the configuration file and reports whether it has no join addresses. It rereads the file

@@ -347,7 +347,6 @@ class SecureTest(unittest.TestCase):
         self.addCleanup(process.terminate)
         assert process.stderr
         addr = next(line.split()[-1] for line in process.stderr if "to log in as the first admin" in line)
-        wait_until("the token is there", (folder / "data" / "admin.token").exists)
         token = (folder / "data" / "admin.token").read_text().strip()
 
         client = cohort.Client(addr, token=token)
