@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/klauspost/compress/gzip" // the standard library's bytes depend on the version of Go
+	"github.com/klauspost/compress/gzip"
 
 	"cohort/dataplane"
 	"cohort/dataplane/phrase"

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/klauspost/compress/flate" // the standard library's bytes depend on the version of Go
+	"github.com/klauspost/compress/flate"
 
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/decode"
