@@ -36,6 +36,23 @@ func TestCreateSilence_OfAlertCoversOnlyItsSubjects(t *testing.T) {
 	}
 }
 
+func TestCreateSilence_UsesTheAlertsLabelsDuringAnUpgrade(t *testing.T) {
+	b := newStartingBench(t)
+	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.AlertSubjects - 1})
+	b.putFailures("a-1", "a")
+	request := wire.SilenceRequest{Alert: "al-1", ForMS: time.Hour.Milliseconds(), Reason: "known"}
+	if _, err := b.api.Silence(t.Context(), request); err != nil {
+		t.Fatal(err)
+	}
+	for run, want := range map[string]bool{"a-1": true, "b-1": false} {
+		b.putFailures(run, run[:1])
+		alert, err := b.api.Alert(t.Context(), "al-1")
+		if err != nil || (alert.Silence != "") != want {
+			t.Errorf("run %s: got the silence %q and the error %v, want silenced = %t", run, alert.Silence, err, want)
+		}
+	}
+}
+
 func TestCreateSilence_RefusesAlertThatItCannotSingleOut(t *testing.T) {
 	for want, test := range map[string]struct {
 		level   int
@@ -47,7 +64,8 @@ func TestCreateSilence_RefusesAlertThatItCannotSingleOut(t *testing.T) {
 	} {
 		b := newStartingBench(t)
 		b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: test.level})
-		b.putFailures("a-1", "a")
+		unlabelled := wire.Alert{ID: "al-1", Rule: "job-failed", Status: wire.AlertFiring, Since: 1}
+		b.must(wire.CmdPutAlerts, wire.PutAlerts{Alerts: []wire.Alert{unlabelled}})
 		test.request.ForMS = time.Hour.Milliseconds()
 		test.request.Reason = "known"
 		if _, err := b.api.Silence(t.Context(), test.request); err == nil || !strings.Contains(err.Error(), want) {
