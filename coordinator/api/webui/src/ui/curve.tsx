@@ -77,7 +77,7 @@ function pointing(
   const tip = Object.assign(document.createElement('div'), { className: 'pointed', hidden: true })
   let series: number | null = null
   const show = (u: uPlot) => {
-    const at = u.cursor.idx ?? -1
+    const at = u.cursor.idxs?.[series ?? 0] ?? -1
     const [x, value] = [u.data[0][at], series === null ? null : u.data[series]?.[at]]
     tip.hidden = true
     if (series === null || x === undefined || value === null || value === undefined) return
@@ -130,6 +130,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
     return p.days ? dayOf(x) : `${xLabel.toLowerCase()} ${props.current.xText?.(x) ?? x}`
   }
   const text = (v: number, digits: number) => p.text?.(v) ?? (p.shares ? percent(v) : v.toFixed(digits))
+  const skip = p.lines.some((l) => l.sparse) ? [null, undefined] : [undefined] // point at the nearest value
   const axis = {
     stroke: styleOf('--dim'),
     grid: { stroke: styleOf('--rule'), width: 1 },
@@ -143,7 +144,7 @@ function options(props: { current: Props }, width: number): uPlot.Options {
     scales: { x: { time: false, range: rangeOfX }, y: scaleOfY(p) },
     ...(p.markLabels && { padding: [markRows * markRowHeight + 4, 20, 0, 0] }),
     legend: { show: p.legend ?? true },
-    cursor: { y: false, focus: { prox: 24 }, drag: { x: false }, points: { one: true } },
+    cursor: { y: false, focus: { prox: 24 }, drag: { x: false }, points: { one: true }, hover: { skip } },
     focus: { alpha: 1 },
     plugins: [pointing(props, place, (v) => text(v, 4))],
     hooks: {
