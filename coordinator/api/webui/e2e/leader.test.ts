@@ -41,7 +41,7 @@ test('the page goes on when the leader ends', async () => {
   const classScreen = await browser.newPage()
   await sendHistory(follower, 'ada', lessonOf('Angles', '110', 0))
   await classScreen.goto(`${follower.url}/#/class?student=ada&student=bob`)
-  await classScreen.getByText('1 of 1 student practised').waitFor()
+  await classScreen.getByText('1 of 2 students practised').waitFor()
 
   const page = await browser.newPage()
   await page.goto(follower.url)
