@@ -148,6 +148,30 @@ test('runs of one name have their own colours, labels and links, and all their p
   await expectAccessible(page)
 })
 
+test('a thinned curve has a tooltip where only another run has kept a point', async () => {
+  const experiment = await createExperiment(cluster, 'noise')
+  const ids = await Promise.all([0, 1, 2].map((age) => createRun(cluster, experiment, `noisy-${age}`, age)))
+  for (const [k, run_id] of ids.entries()) {
+    const metrics = Array.from({ length: 1_000 }, (_, step) => ({
+      key: 'loss',
+      value: k + Math.sin(step * step + k) / 100,
+      step,
+      timestamp: step + 1,
+    }))
+    await post(cluster, 'runs/log-batch', { run_id, metrics })
+  }
+  await page.goto('about:blank')
+  await page.goto(`${cluster.url}/#/compare?${new URLSearchParams(ids.map((id) => ['run', id]))}`)
+  const plot = page.locator('.u-over').first()
+  const { width = 0, height = 0 } = (await plot.boundingBox()) ?? {}
+  for (let x = 1; x <= 20; x++) {
+    await plot.hover({ position: { x: (width * x) / 21, y: height / 2 } })
+    await expect
+      .poll(() => page.locator('.pointed:visible').allTextContents())
+      .toEqual([expect.stringMatching(/^noisy-1: /)])
+  }
+})
+
 test('an experiment that is deleted or unknown is not called empty', async () => {
   const experiment_id = await createExperiment(cluster, 'abandoned')
   await post(cluster, 'experiments/delete', { experiment_id })
