@@ -65,7 +65,7 @@ func TestCompare_ShowsAutomaticLearningRateAsNull(t *testing.T) {
 	b.trainedJob("demo-a1", "demo", "lr: 0.02}\nmodel: {kind: rekt", 2)
 	b.trainedJob("demo-a2", "demo", "}\nmodel: {kind: rekt", 2)
 	c, err := b.api.Compare(t.Context(), []string{"demo-a1", "demo-a2"}, false)
-	if got := fmt.Sprint(c.Settings); err != nil || got != "[{train.lr [0.02 <nil>] false}]" {
+	if got := fmt.Sprint(c.Settings); err != nil || got != "[{train.lr [0.02 <nil>] false false}]" {
 		t.Errorf("%s, %v", got, err)
 	}
 }
