@@ -92,20 +92,25 @@ func isLaterReplica(before, v *state.View, stage *wire.Stage, k *wire.Task) bool
 	return isService(v, k) && k.Token > before.Index() && priorityOf(v, k.Job) < priorityOf(v, stage.Job)
 }
 
-// findFirstWaiting returns the first stage in a pool's queue that lacks tasks and could ever work when it had its turn, or nil.
-func findFirstWaiting(before, v *state.View, pool string) (first *wire.Stage) {
+// findFirstWaiting considers the stages of a pool that lack tasks and could ever work when they had their turn. It returns those that
+// may have been the first of them.
+func findFirstWaiting(before, v *state.View, pool string, linesBefore, lines lineRecords) []*wire.Stage {
+	var waiting []*wire.Stage
 	for _, j := range v.OpenJobs() {
 		stage, _ := v.Stage(nil, j.ID, "s")
 		stays := func(k *wire.Task) bool {
 			return k.Job == j.ID || (isService(v, k) && !isLaterReplica(before, v, stage, k))
 		}
 		lacking := countLacking(v, stage)
-		isWaiting := j.Pool == pool && lacking > 0 && countRoom(v, stage, stays) >= lacking
-		if isWaiting && (first == nil || j.Priority > priorityOf(v, first.Job)) {
-			first = stage
+		if j.Pool == pool && lacking > 0 && countRoom(v, stage, stays) >= lacking {
+			waiting = append(waiting, stage)
 		}
 	}
-	return first
+	return slices.DeleteFunc(slices.Clone(waiting), func(later *wire.Stage) bool {
+		return slices.ContainsFunc(waiting, func(earlier *wire.Stage) bool {
+			return linesBefore.precedes(before, earlier, later) && lines.precedes(v, earlier, later)
+		})
+	})
 }
 
 // competesWithGrowth reports whether another stage that is not below the waiting stage may have claimed room for further tasks:
@@ -121,14 +126,28 @@ func (s *simulation) competesWithGrowth(waiting *wire.Stage) bool {
 	})
 }
 
-// checkPriorities checks the second invariant for the tasks that have started since the view before. If a waiting stage fits once
-// the tasks of lower priority have ended, a new task of lower priority neither takes a free place from it nor adds to its wait.
-func (s *simulation) checkPriorities(before *state.View, pool string) {
-	v := s.Store.Read()
-	waiting := findFirstWaiting(before, v, pool)
-	if waiting == nil || s.competesWithGrowth(waiting) {
-		return
+// checkPriorities checks the second invariant for the tasks that have started since the view before. If the first waiting stage fits
+// once the tasks of lower priority have ended, a new task of lower priority neither takes a free place from it nor adds to its wait.
+func (s *simulation) checkPriorities(before *state.View, pool string, linesBefore, lines lineRecords) {
+	var intrusions []string
+	for _, waiting := range findFirstWaiting(before, s.Store.Read(), pool, linesBefore, lines) {
+		intrusion := s.describeIntrusion(before, waiting)
+		if intrusion == "" {
+			return
+		}
+		intrusions = append(intrusions, intrusion)
 	}
+	if len(intrusions) > 0 {
+		s.fail("%s", strings.Join(intrusions, "; "))
+	}
+}
+
+// describeIntrusion says how a new task of lower priority has harmed a waiting stage, or returns "".
+func (s *simulation) describeIntrusion(before *state.View, waiting *wire.Stage) string {
+	if s.competesWithGrowth(waiting) {
+		return ""
+	}
+	v := s.Store.Read()
 	lacking := countLacking(v, waiting)
 	isLower := func(k *wire.Task) bool { return priorityOf(v, k.Job) < priorityOf(v, waiting.Job) && !isService(v, k) }
 	isIntruder := func(k *wire.Task) bool { return isLower(k) && k.Token > before.Index() }
@@ -136,17 +155,18 @@ func (s *simulation) checkPriorities(before *state.View, pool string) {
 		return countRoom(v, waiting, func(k *wire.Task) bool { return stays(k) && !isLaterReplica(before, v, waiting, k) })
 	}
 	if countPlaces(func(k *wire.Task) bool { return !isLower(k) }) < lacking {
-		return
+		return ""
 	}
 
 	if countPlaces(func(k *wire.Task) bool { return !isLower(k) || isIntruder(k) }) < lacking {
-		s.fail("job %s must now wait for a new task of lower priority", waiting.Job)
+		return "job " + waiting.Job + " must now wait for a new task of lower priority"
 	}
 	placesNow := countPlaces(func(*wire.Task) bool { return true })
 	placesBefore := countPlaces(func(k *wire.Task) bool { return !isIntruder(k) })
 	if placesNow < min(placesBefore, lacking) {
-		s.fail("a new task of lower priority has taken a free place from job %s", waiting.Job)
+		return "a new task of lower priority has taken a free place from job " + waiting.Job
 	}
+	return ""
 }
 
 // checkReasons checks the third invariant: every stage that cannot advance has a true reason.
