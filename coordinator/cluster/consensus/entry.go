@@ -39,6 +39,7 @@ func decodeEntry(text []byte, index uint64, l *raft.Log) error {
 	if !isUnchecked && (len(text) < checksumSize || !bytes.HasPrefix(text, checksumField(text[checksumSize:]))) {
 		return fmt.Errorf("%w: log entry %d does not match its checksum", ErrCorrupt, index)
 	}
+	*l = raft.Log{} // Unmarshal would write into the earlier Data, which an entry in Raft's cache may share
 	if err := json.Unmarshal(text, l); err != nil || l.Index != index {
 		return fmt.Errorf("%w: log entry %d is unreadable", ErrCorrupt, index)
 	}

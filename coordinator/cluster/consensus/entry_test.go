@@ -58,3 +58,19 @@ func FuzzDecodeEntry(f *testing.F) {
 		}
 	})
 }
+
+// A caller may reuse a variable that has received an entry from Raft's cache, and that shares its bytes with the cache.
+func TestDecodeEntry_LeavesTheTargetsEarlierBytesUnchanged(t *testing.T) {
+	text, err := encodeEntry(&raft.Log{Index: 8, Data: []byte("command")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cached := raft.Log{Index: 7, Type: raft.LogConfiguration, Data: []byte("configuration")}
+	reused := cached
+	if err := decodeEntry(text, 8, &reused); err != nil {
+		t.Fatal(err)
+	}
+	if string(cached.Data) != "configuration" || string(reused.Data) != "command" {
+		t.Errorf("the cached entry has %q and the decoded entry %q, want each to have its own data", cached.Data, reused.Data)
+	}
+}
