@@ -18,7 +18,7 @@ func TestFirstPod_RejoinsAfterUpgradeAndRemoval(t *testing.T) {
 		t.Skip("the released chart is not in the repository's history (a shallow clone?)")
 	}
 	r := newRelease(t, "first-pod")
-	r.install(released + "/cli/package/helm --set image.tag=released")
+	r.install(released + "/cli/package/helm --set image.tag=released --set coordinators.config.mask.key=public")
 	r.logIn()
 	r.deployModel()
 	app := r.application()
