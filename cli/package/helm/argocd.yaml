@@ -20,7 +20,7 @@ spec:
       valueFiles: [values-production.yaml]
       valuesObject:
         image:
-          tag: "1.30.0"
+          tag: "1.31.0"
         auth:
           mode: required
           existingSecret: cohort-tokens

@@ -7,7 +7,7 @@ from cohort.local import start, use_default
 from cohort.mask import mask_ids
 from cohort.model import Model
 
-__version__ = "1.30.0"
+__version__ = "1.31.0"
 
 __all__ = [
     "AsyncClient", "Client", "Conflict", "Denied", "Error", "InvalidRequest", "JobFailed", "Model", "NotFound",
