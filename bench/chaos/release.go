@@ -13,7 +13,7 @@ import (
 
 // PreviousRelease is the commit that tests build as the previous release: the last commit before wire.FeatureLevel was
 // raised. A cluster can be downgraded to that release until the upgrade is finished.
-const PreviousRelease = "0de7ff5ca3f597e0484c8c103404d4e3cf6222d8"
+const PreviousRelease = "d3b0df1eeb41f5241297457a4339ab4aedb05c8a"
 
 // ErrNoHistory indicates that a commit is missing from this clone of the repository.
 var ErrNoHistory = errors.New("the commit is missing from this clone, which may be shallow")

@@ -22,6 +22,8 @@ var oldLevelReaders = map[string]string{
 	"coordinator/wire/number.go":              "the table of commands describes old logs",
 	"coordinator/wire/version.go":             "the oldest stored stages and workers have no version",
 	"coordinator/wire/starter.go":             "an old evaluation against the starter model was judged by other gates",
+	"coordinator/wire/newer_model.go":         "Apply stores the texts of an old evaluation's gates",
+	"coordinator/experiments/runs/best.go":    "an old job's validation AUC omits the item corrections",
 	"coordinator/wire/gpu.go":                 "Apply asks which workers can run a stage that has crashed a worker",
 	"coordinator/scheduler/expand/reading.go": "old certificates do not name their reading rules",
 	"dataplane/table/schema/rules.go":         "it names the reading rules that extractions store",

@@ -80,24 +80,10 @@ func defaultBatchScaling(s *Spec) string {
 	if s.openKeys().Patience && !setsZeros {
 		return BatchScalingEarly
 	}
-	return batchScalingByRate(s)
-}
-
-// batchScalingByRate returns the default of train.batch_scaling for a job that does not get BatchScalingEarly.
-func batchScalingByRate(s *Spec) string {
 	if leavesRateAndBatchOpen(s) {
 		return BatchScalingLarge
 	}
 	return BatchScalingAuto
-}
-
-// WithoutEarlyByDefault gives a job that omits train.batch_scaling a default other than BatchScalingEarly. A cluster needs that
-// below featurelevel.EarlyStopping.
-func (s Spec) WithoutEarlyByDefault() Spec {
-	if hasBatchRule(&s) {
-		s.Train.BatchScaling = cmp.Or(s.Train.BatchScaling, batchScalingByRate(&s))
-	}
-	return s
 }
 
 // leavesRateAndBatchOpen reports whether a job neither sets nor searches the learning rate and the batch size. A rate

@@ -111,21 +111,6 @@ func TestForLogSize_ShortensOnlyThePatienceOnAMediumLog(t *testing.T) {
 	}
 }
 
-func TestWithoutEarlyByDefault_SelectsTheScalingByTheRate(t *testing.T) {
-	t.Parallel()
-	for keys, want := range map[string]string{
-		"":                               jobfile.BatchScalingLarge,
-		"train: {lr: 0.02}":              jobfile.BatchScalingAuto,
-		"train: {lr: 0.02, patience: 5}": "",
-		"train: {batch_scaling: early}":  jobfile.BatchScalingEarly,
-		"model: {kind: rekt}":            jobfile.BatchScalingLarge,
-	} {
-		if got := parseDKTFile(t, keys).WithoutEarlyByDefault().WithCurrentRules().Train.BatchScaling; got != want {
-			t.Errorf("%q: train.batch_scaling = %q, want %q", keys, got, want)
-		}
-	}
-}
-
 func TestParseSpec_RefusesEarlyScalingForReKT(t *testing.T) {
 	t.Parallel()
 	const file = "name: j\ndata: {events: e.csv}\nmodel: {kind: rekt}\ntrain: {batch_scaling: early}"

@@ -15,7 +15,6 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 func (a *api) alertRoutes() []route.Route {
@@ -125,13 +124,6 @@ func limitSilenceToAlert(v *state.View, s *wire.Silence, ref string) error {
 	}
 	s.Rule = k.Rule
 	s.Labels = maps.Clone(k.Labels)
-	if v.Level() < featurelevel.AlertSubjects { // only the labels that all its problems share can single the alert out
-		if len(s.Labels) == 0 {
-			return service.Invalid("this alert cannot be silenced alone until the cluster's upgrade is finished; " +
-				"acknowledge the alert, or silence its whole rule")
-		}
-		return nil
-	}
 	s.Subjects = k.Subjects
 	delete(s.Labels, "run") // like an acknowledgement, the silence covers further runs of the same job
 	return nil

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // putFailures stores an alert about failed jobs.
@@ -36,39 +35,16 @@ func TestCreateSilence_OfAlertCoversOnlyItsSubjects(t *testing.T) {
 	}
 }
 
-func TestCreateSilence_UsesTheAlertsLabelsDuringAnUpgrade(t *testing.T) {
-	b := newStartingBench(t)
-	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.AlertSubjects - 1})
-	b.putFailures("a-1", "a")
-	request := wire.SilenceRequest{Alert: "al-1", ForMS: time.Hour.Milliseconds(), Reason: "known"}
-	if _, err := b.api.Silence(t.Context(), request); err != nil {
-		t.Fatal(err)
-	}
-	for run, want := range map[string]bool{"a-1": true, "b-1": false} {
-		b.putFailures(run, run[:1])
-		alert, err := b.api.Alert(t.Context(), "al-1")
-		if err != nil || (alert.Silence != "") != want {
-			t.Errorf("run %s: got the silence %q and the error %v, want silenced = %t", run, alert.Silence, err, want)
-		}
-	}
-}
-
 func TestCreateSilence_RefusesAlertThatItCannotSingleOut(t *testing.T) {
-	for want, test := range map[string]struct {
-		level   int
-		request wire.SilenceRequest
-	}{
-		"upgrade is finished": {level: featurelevel.AlertSubjects - 1, request: wire.SilenceRequest{Alert: "al-1"}},
-		"cannot be combined":  {level: featurelevel.AlertSubjects, request: wire.SilenceRequest{Alert: "al-1", Rule: "job-failed"}},
-		"al-2":                {level: featurelevel.AlertSubjects, request: wire.SilenceRequest{Alert: "al-2"}},
+	for want, request := range map[string]wire.SilenceRequest{
+		"cannot be combined": {Alert: "al-1", Rule: "job-failed"},
+		"al-2":               {Alert: "al-2"},
 	} {
-		b := newStartingBench(t)
-		b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: test.level})
-		unlabelled := wire.Alert{ID: "al-1", Rule: "job-failed", Status: wire.AlertFiring, Since: 1}
-		b.must(wire.CmdPutAlerts, wire.PutAlerts{Alerts: []wire.Alert{unlabelled}})
-		test.request.ForMS = time.Hour.Milliseconds()
-		test.request.Reason = "known"
-		if _, err := b.api.Silence(t.Context(), test.request); err == nil || !strings.Contains(err.Error(), want) {
+		b := newBench(t)
+		b.putFailures("a-1", "a")
+		request.ForMS = time.Hour.Milliseconds()
+		request.Reason = "known"
+		if _, err := b.api.Silence(t.Context(), request); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error = %v, want a refusal with %q", err, want)
 		}
 	}

@@ -58,7 +58,7 @@ func (b *bench) expectVersions(production, serving int) {
 
 // atBothLevels runs a test during a rolling upgrade, and after it.
 func atBothLevels(t *testing.T, test func(b *bench)) {
-	for _, level := range []int{featurelevel.SafeRollbacks - 1, featurelevel.SafeRollbacks} {
+	for _, level := range []int{featurelevel.Oldest, featurelevel.Newest} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) { test(servingThird(t, level)) })
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 const leakySchedule = `{name: nightly, kind: features, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}, ` +
@@ -28,20 +27,6 @@ func TestScheduleAPI_RunsAnOldScheduleByTheCurrentRules(t *testing.T) {
 	extract, _ := b.state.Read().Stage(nil, run.ID, "extract")
 	if want := stagekind.VersionAt(stagekind.Extract, wire.FeatureLevel); extract.Code != want {
 		t.Errorf("version of the extraction = %d, want %d", extract.Code, want)
-	}
-}
-
-func TestScheduleAPI_MarksAScheduleOnlyUntilTheUpgradeIsFinished(t *testing.T) {
-	const file = `{name: nightly, kind: features, schedule: "@yearly", source: {kind: lake, lake: {url: /logs}}}`
-	for level, want := range map[int]bool{featurelevel.UnmarkedSchedules - 1: true, featurelevel.UnmarkedSchedules: false} {
-		b := newStartingBench(t)
-		b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
-		if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: file}); err != nil {
-			t.Fatal(err)
-		}
-		if s, _ := b.state.Read().Schedule(nil, "nightly"); s.StrictReading != want {
-			t.Errorf("level %d: strict_reading = %t, want %t", level, s.StrictReading, want)
-		}
 	}
 }
 

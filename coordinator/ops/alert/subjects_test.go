@@ -9,7 +9,6 @@ import (
 	"cohort/coordinator/ops/alert"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
 
 // acknowledge marks the only open incident as notified and acknowledged.
@@ -152,27 +151,5 @@ func TestSilence_WithSubjectsCoversOnlyKnownJobs(t *testing.T) {
 	}
 	if got := noticesAfterFailure("c-1", "c"); got != 1 {
 		t.Errorf("another job failed: got %d notices, want 1", got)
-	}
-}
-
-// upgradingView is the view of a cluster whose rolling upgrade is not finished.
-type upgradingView struct{ alert.View }
-
-func (upgradingView) Level() int { return featurelevel.AlertSubjects - 1 }
-
-func TestDismissal_IsNotCountedDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.node("w1")
-	for _, name := range []string{"a", "b"} {
-		w.run(wire.Job{ID: name, Name: name}, stagekind.Noop, wire.CauseFatal, "broken")
-	}
-	w.must(wire.CmdMarkJob, wire.MarkJob{Job: "a", Dismissed: new(true)})
-	changes := alert.Evaluate(alert.Input{View: upgradingView{w.s.Read()}, Rules: w.rules, Now: w.now}).Changes
-	if len(changes) != 1 {
-		t.Fatalf("got %d changed incidents, want 1", len(changes))
-	}
-	if got := changes[0].Dismissed; got != 0 {
-		t.Errorf("dismissed subjects = %d, want 0, because the previous release does not store the field", got)
 	}
 }

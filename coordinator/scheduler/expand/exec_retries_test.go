@@ -12,13 +12,11 @@ func TestExpand_RunsACommandOnceUnlessRetriesAreWanted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		jobKeys, stageKeys string
-		level              int
 		want               bool
 	}{
-		"default":  {level: featurelevel.KeptOutputs, want: true},
-		"schedule": {jobKeys: "schedule: '@daily'", level: featurelevel.KeptOutputs},
-		"retries":  {stageKeys: "retries: 2,", level: featurelevel.KeptOutputs},
-		"upgrade":  {level: featurelevel.KeptOutputs - 1},
+		"default":  {want: true},
+		"schedule": {jobKeys: "schedule: '@daily'"},
+		"retries":  {stageKeys: "retries: 2,"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -27,7 +25,7 @@ func TestExpand_RunsACommandOnceUnlessRetriesAreWanted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			stages, err := expand.Stages(spec, expand.Run{Level: c.level})
+			stages, err := expand.Stages(spec, expand.Run{Level: featurelevel.Newest})
 			if err != nil {
 				t.Fatal(err)
 			}

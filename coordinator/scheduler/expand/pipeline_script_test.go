@@ -71,13 +71,6 @@ func TestScriptModel_ReadsAStoredDataset(t *testing.T) {
 	}
 }
 
-func TestScriptModel_NeedsItsFeatureLevel(t *testing.T) {
-	_, err := expand.Submit(scriptFile("sha256:"), expand.Run{Level: featurelevel.ScriptModels - 1})
-	if err == nil || !strings.Contains(err.Error(), "upgrade") {
-		t.Errorf("got %v, want an error about the upgrade", err)
-	}
-}
-
 func TestBenchmarkFile_RejectsAScript(t *testing.T) {
 	_, err := expand.BenchmarkFile(wire.BenchmarkRequest{Spec: scriptFile("sha256:")})
 	if err == nil || !strings.Contains(err.Error(), "built-in") {

@@ -84,15 +84,14 @@ func certifiedFile() string {
 }
 
 func TestSubmit_PassesTheCertifiedRulesToTheExtraction(t *testing.T) {
-	const level = featurelevel.CertifiedRules
+	const level = featurelevel.Newest
 	for name, c := range map[string]struct {
 		run       expand.Run
 		wantLevel int
 	}{
-		"certified level":    {run: expand.Run{Level: level, Reproduces: true, ReadingLevel: level}, wantLevel: level},
-		"old certificate":    {run: expand.Run{Level: level, Reproduces: true}, wantLevel: featurelevel.StrictReading},
-		"ordinary job":       {run: expand.Run{Level: level, ReadingLevel: level}},
-		"unfinished upgrade": {run: expand.Run{Level: level - 1, Reproduces: true}},
+		"certified level": {run: expand.Run{Level: level, Reproduces: true, ReadingLevel: level}, wantLevel: level},
+		"old certificate": {run: expand.Run{Level: level, Reproduces: true}, wantLevel: featurelevel.StrictReading},
+		"ordinary job":    {run: expand.Run{Level: level, ReadingLevel: level}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := expand.Submit(certifiedFile(), c.run)

@@ -1,7 +1,6 @@
 package expand_test
 
 import (
-	"strings"
 	"testing"
 
 	"cohort/coordinator/jobfile"
@@ -18,9 +17,8 @@ func TestSubmit_SizesDKTByTheRulesOfTheFirstSubmission(t *testing.T) {
 		wantBatch    int // on a large log
 		wantPatience int // on a medium log
 	}{
-		"after the upgrade":  {run: expand.Run{Level: featurelevel.EarlyStopping}, wantBatch: 256, wantPatience: 3},
-		"during the upgrade": {run: expand.Run{Level: featurelevel.EarlyStopping - 1}, wantBatch: 256, wantPatience: 10},
-		"an extended study":  {run: expand.Run{Level: featurelevel.EarlyStopping, Extends: "j-1"}, wantBatch: 64, wantPatience: 10},
+		"a new job":         {run: expand.Run{Level: featurelevel.EarlyStopping}, wantBatch: 256, wantPatience: 3},
+		"an extended study": {run: expand.Run{Level: featurelevel.EarlyStopping, Extends: "j-1"}, wantBatch: 64, wantPatience: 10},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, err := expand.Submit(defaultDKTFile, c.run)
@@ -40,13 +38,6 @@ func TestSubmit_SizesDKTByTheRulesOfTheFirstSubmission(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestSubmit_RefusesEarlyScalingDuringTheUpgrade(t *testing.T) {
-	_, err := expand.Submit(defaultDKTFile+"train: {batch_scaling: early}", expand.Run{Level: featurelevel.EarlyStopping - 1})
-	if err == nil || !strings.Contains(err.Error(), "finished cluster upgrade") {
-		t.Errorf("got the error %v, want a request to finish the upgrade", err)
 	}
 }
 

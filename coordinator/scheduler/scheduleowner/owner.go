@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -23,10 +22,7 @@ type Edit struct {
 
 // Choose returns a schedule's owner after an edit: the user who last changed its settings. It returns a conflict if the edit changes
 // another user's schedule without Release. stored is nil for a new schedule, and uploads holds the files that both job files name.
-func Choose(ctx context.Context, uploads lake.Blobs, level int, stored *wire.Schedule, edit Edit) (string, error) {
-	if level < featurelevel.ScheduleOwners {
-		return "", nil
-	}
+func Choose(ctx context.Context, uploads lake.Blobs, stored *wire.Schedule, edit Edit) (string, error) {
 	if stored == nil || stored.Owner == edit.User {
 		return edit.User, nil
 	}

@@ -11,7 +11,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/scheduleowner"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -38,17 +37,10 @@ func TestChoose_GivesTheScheduleToWhoeverChangesIt(t *testing.T) {
 		"no owner, change":        {ownedBy(""), edit{User: "ben", Text: edited}, "ben"},
 		"stored file has a fault": {&wire.Schedule{Spec: "gone: 1", Owner: "ana"}, edit{User: "ben", Text: weekly, Release: true}, "ben"},
 	} {
-		got, err := scheduleowner.Choose(t.Context(), nil, wire.FeatureLevel, c.stored, c.edit)
+		got, err := scheduleowner.Choose(t.Context(), nil, c.stored, c.edit)
 		if err != nil || got != c.want {
 			t.Errorf("%s: owner = %q, %v; want %q", name, got, err, c.want)
 		}
-	}
-}
-
-func TestChoose_RecordsNoOwnerDuringAnUpgrade(t *testing.T) {
-	got, err := scheduleowner.Choose(t.Context(), nil, featurelevel.ScheduleOwners-1, nil, scheduleowner.Edit{User: "ana", Text: weekly})
-	if err != nil || got != "" {
-		t.Errorf("owner = %q, %v; want none", got, err)
 	}
 }
 
@@ -56,7 +48,7 @@ func TestChoose_RecordsNoOwnerDuringAnUpgrade(t *testing.T) {
 func differenceOf(t *testing.T, uploads lake.Blobs, stored, submitted string) string {
 	t.Helper()
 	schedule := &wire.Schedule{Name: "weekly", Spec: stored, Owner: "ana"}
-	_, err := scheduleowner.Choose(t.Context(), uploads, wire.FeatureLevel, schedule, scheduleowner.Edit{User: "ben", Text: submitted})
+	_, err := scheduleowner.Choose(t.Context(), uploads, schedule, scheduleowner.Edit{User: "ben", Text: submitted})
 	if err == nil {
 		return ""
 	}
