@@ -57,20 +57,21 @@ func ReadSpec(p *session.Session, c *cli.Context) (spec jobfile.Spec, dir string
 	if err != nil {
 		return spec, "", err
 	}
-	spec, err = ParseJob(c.Context, p, f)
+	spec, warnings, err := ParseJob(c.Context, p, f)
+	PrintWarnings(p, warnings)
 	return spec, f.Dir, err
 }
 
-// ParseJob parses a job file and prints its warnings.
-func ParseJob(ctx context.Context, p *session.Session, f JobText) (jobfile.Spec, error) {
+// ParseJob parses a job file, and returns it with its warnings.
+func ParseJob(ctx context.Context, p *session.Session, f JobText) (spec jobfile.Spec, warnings []string, err error) {
 	spec, dropped, err := f.Parse(ctx, f.Set)
 	if dropped {
 		p.Inform("%s", preflight.NoItemNote)
 	}
-	if err == nil {
-		PrintWarnings(p, jobfile.Warnings(f.text, time.Now(), f.Set...))
+	if err != nil {
+		return spec, nil, err
 	}
-	return spec, err
+	return spec, jobfile.Warnings(f.text, time.Now(), f.Set...), nil
 }
 
 // OverriddenKeys returns the keys of the --set overrides.

@@ -1,8 +1,6 @@
 package job
 
 import (
-	"cmp"
-
 	"github.com/urfave/cli/v2"
 
 	"cohort/cli/exitcode"
@@ -29,8 +27,9 @@ is register-only, unless you pass --release: it changes nothing in production, a
 command that releases its version. The schedule's file still releases, unless --set overrides
 more than fresh and source.accept_gap.
 
-A run with fresh=true discards the stored answers that its source no longer has, also for later
-runs. On a terminal, the command asks for confirmation first.
+Only a schedule's file, or a job with --release, changes the answers that the schedule has stored.
+Any other job under its name stores nothing. A run that stores answers and has fresh=true discards
+those that its source no longer has. On a terminal, the command asks for confirmation first.
 
 Ctrl-C stops waiting, but the job keeps running.
 Exit codes: 0 the job succeeded, 8 the job failed, 130 interrupted.`
@@ -42,15 +41,15 @@ func (p *program) jobRun(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	spec, err := submit.ParseJob(c.Context, p.Session, f)
+	spec, warnings, err := submit.ParseJob(c.Context, p.Session, f)
 	if err != nil {
-		return err
-	}
-	if err := p.confirmFreshRun(c, spec); err != nil {
 		return err
 	}
 	api, err := p.Client(c)
 	if err != nil {
+		return err
+	}
+	if err := p.warnAndConfirm(c, api, f, spec, warnings); err != nil {
 		return err
 	}
 	id, err := p.submitOrSchedule(c, api, f, spec)
@@ -91,16 +90,4 @@ func (p *program) warnOfActiveRuns(c *cli.Context, api *client.Client, spec jobf
 			named[j.ID] = true
 		}
 	}
-}
-
-// confirmFreshRun asks a user at a terminal before a run discards stored answers. Scripts get only the job file's warning.
-func (p *program) confirmFreshRun(c *cli.Context, spec jobfile.Spec) error {
-	isInteractive := session.OnTerminal(p.In) && session.OnTerminal(p.Err.W) && !c.Bool("yes")
-	if !isInteractive || !spec.DiscardsStoredAnswers() {
-		return nil
-	}
-	if p.Confirm(c.Context, "Discard any stored answers that the source no longer has?") {
-		return nil
-	}
-	return cmp.Or[error](c.Err(), &exitcode.Error{Code: exitcode.Failed, Text: "nothing was changed"})
 }

@@ -49,9 +49,7 @@ func (p *program) submitOnce(c *cli.Context, api *client.Client, f submit.JobTex
 	if err != nil {
 		return "", err
 	}
-	q := wire.SubmitRequest{Spec: text, Overrides: strings.Join(f.OverriddenKeys(), ","), Release: c.Bool("release")}
-	q.KeepDeployment = len(f.Set) > 0 // a leader of the previous release does not derive it from the overrides
-	r, err := submit.Send(c.Context, p.Session, api, q)
+	r, err := submit.Send(c.Context, p.Session, api, singleRunRequest(c, f, text))
 	if err != nil || r.OwningSchedule != "" {
 		return r.ID, err
 	}
@@ -62,6 +60,13 @@ func (p *program) submitOnce(c *cli.Context, api *client.Client, f submit.JobTex
 			"a deploy key is overridden and the run deploys its version", spec.Register.Model)
 	}
 	return r.ID, nil
+}
+
+// singleRunRequest returns the request for a job that is not a run of a schedule. text is its file with the overrides applied.
+func singleRunRequest(c *cli.Context, f submit.JobText, text string) wire.SubmitRequest {
+	q := wire.SubmitRequest{Spec: text, Overrides: strings.Join(f.OverriddenKeys(), ","), Release: c.Bool("release")}
+	q.KeepDeployment = len(f.Set) > 0 // a leader of the previous release does not derive it from the overrides
+	return q
 }
 
 // storeAndTrigger saves a job as a schedule, and starts a run of it.

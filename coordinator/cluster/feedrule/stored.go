@@ -9,10 +9,14 @@ type Access int
 
 // The values of Access.
 const (
-	ReadsOnly      Access = iota // a backfill or a benchmark
-	ReplacesSet                  // a regular run, or an experiment that overrides nothing under source, data or mask
-	ReplacesSeries               // any other experiment
+	ReadsOnly        Access = iota // a backfill or a benchmark
+	ReadsUnlessFresh               // a one-off run under a schedule's name
+	ReplacesSet                    // a regular run, or an experiment that overrides nothing under source, data or mask
+	ReplacesSeries                 // any other experiment
 )
+
+// MayStore reports whether a run with this access can replace a record.
+func (a Access) MayStore() bool { return a == ReplacesSet || a == ReplacesSeries }
 
 // Extraction is a run that is about to read its source, with the records from which it may start. Each record may be nil.
 type Extraction struct {
@@ -44,6 +48,9 @@ func (e Extraction) MayInherit() bool {
 
 // Start returns the record from which the run starts, or nil. If that is Feeder, the worker decides whether it fits.
 func (e Extraction) Start() *wire.LatestResult {
+	if e.Access == ReadsUnlessFresh && e.Fresh {
+		return nil
+	}
 	if e.MayInherit() && Inherits(e.Own(), withAnswers(e.Feeder)) {
 		return e.Feeder
 	}
@@ -62,7 +69,7 @@ func (e Extraction) IsSuperseded() bool {
 }
 
 // Stores reports whether the run's result replaces the record that Access names.
-func (e Extraction) Stores() bool { return e.Access != ReadsOnly && !e.IsSuperseded() }
+func (e Extraction) Stores() bool { return e.Access.MayStore() && !e.IsSuperseded() }
 
 // Discards reports whether the run drops the answers from which it starts.
 func (e Extraction) Discards() bool { return e.Fresh && e.Stores() }

@@ -48,6 +48,22 @@ func (t *tx) keepsBaseline(s *wire.Stage) bool {
 	return accepted == nil || checksDrift(accepted)
 }
 
+// adoptBaseline is called for each stage with a cached result. A read-only run leaves the baseline alone, so a run that reuses its
+// validation must move the baseline instead.
+func (t *tx) adoptBaseline(s *wire.Stage, cached *wire.CachedResult) {
+	if s.Kind != stagekind.Validate {
+		return
+	}
+	if origin := t.job(cached.Job); origin != nil && origin.ReadOnly {
+		t.putLatestResult(s)
+	}
+}
+
+// HasDriftBaseline reports whether a run of a pipeline has passed validation.
+func (v *View) HasDriftBaseline(pipeline string) bool {
+	return v.latestResult(validateStage+"/"+pipeline) != nil
+}
+
 func checksDrift(validate *wire.Stage) bool {
 	var set wire.ValidateSettings
 	return json.Unmarshal(validate.Settings, &set) == nil && set.Spec.Drift

@@ -160,6 +160,7 @@ func (t *tx) reuseResult(job, name string, cached *wire.CachedResult) {
 	s.Loss = cached.Loss
 	s.Reused = cached.Job + "/" + cached.Stage
 	t.makeFeaturesCurrent(&s)
+	t.adoptBaseline(&s, cached)
 	t.completeReused(s)
 }
 

@@ -194,6 +194,9 @@ func (t *tx) putLatestResult(s *wire.Stage) {
 	if s.Line == "" || s.Answers != nil || t.keepsCurrentFeatures(s) || t.keepsBaseline(s) { // for s.Answers, see storeAnswers
 		return
 	}
+	if t.job(s.Job).ReadOnly {
+		return
+	}
 
 	latest := &wire.LatestResult{
 		Line:    s.Line,

@@ -57,7 +57,12 @@ func (v *View) answerSet(pipeline string) *wire.LatestResult {
 func (v *View) HasStoredAnswers(pipeline, model, course string) bool {
 	facts := &wire.RunFacts{Model: model, Course: course}
 	facts.Pipeline = pipeline
-	return v.answerSet(pipeline) != nil || v.findNewestSeries(pipeline) != nil || v.findFeederAnswers(facts) != nil
+	return v.HasOwnAnswers(pipeline) || v.findFeederAnswers(facts) != nil
+}
+
+// HasOwnAnswers reports whether a run of a pipeline has stored answers.
+func (v *View) HasOwnAnswers(pipeline string) bool {
+	return v.answerSet(pipeline) != nil || v.findNewestSeries(pipeline) != nil
 }
 
 // pipelineOf returns the name of the pipeline whose stored answers a job uses.
@@ -78,6 +83,8 @@ func usesStoredAnswers(s *wire.Stage) bool {
 // accessOf returns what a job's extraction may do with the stored answers.
 func (v *View) accessOf(j *wire.Job, s *wire.Stage) feedrule.Access {
 	switch {
+	case j.ReadOnly:
+		return feedrule.ReadsUnlessFresh
 	case s.Line == "":
 		return feedrule.ReadsOnly
 	case j.RegularData || v.IsRegularRun(j):
@@ -181,7 +188,7 @@ func newAnswerUse(e feedrule.Extraction, set, series string) *wire.AnswerUse {
 	use := &wire.AnswerUse{}
 	switch {
 	case !e.Stores():
-		use.Superseded = e.Access != feedrule.ReadsOnly
+		use.Superseded = e.Access.MayStore()
 	case e.Access == feedrule.ReplacesSet:
 		use.Line = set
 	default:

@@ -3,7 +3,6 @@ package expand
 import (
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"cohort/coordinator/cluster/state"
@@ -51,8 +50,7 @@ func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spe
 	}
 	owners := SchedulesOf(v, m.Name)
 	namesake := indexOfName(owners, spec.Name)
-	isScheduleFile := namesake >= 0 && spec.Schedule.Cron != "" && c.Job.Role == wire.RegularRun
-	if len(owners) == 0 || isScheduleFile {
+	if len(owners) == 0 || (namesake >= 0 && IsScheduleFile(spec, c.Job.Role)) {
 		return "", nil
 	}
 
@@ -61,23 +59,10 @@ func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spe
 	if _, isScheduled := v.Schedule(nil, spec.Name); isScheduled {
 		c.Job.Role = wire.Experiment
 	}
-	if namesake >= 0 && !keepsAnswersOf(owners[namesake], q.Spec) {
-		c.Job.RegularData = false
-	}
 	if slices.ContainsFunc(owners, func(s jobfile.Spec) bool { return s.Score.To == spec.Score.To }) {
 		err = keepScoresInCluster(c.Stages)
 	}
 	return owners[max(namesake, 0)].Name, err
-}
-
-// keepsAnswersOf reports whether a job file would leave the stored answers as a run of the schedule would. The schedule's next run
-// passes any other change on to the students' histories.
-func keepsAnswersOf(schedule jobfile.Spec, text string) bool {
-	spec, err := jobfile.ParseStored("job file", text)
-	if err != nil || spec.Fresh {
-		return false
-	}
-	return reflect.DeepEqual(spec.Source, schedule.Source) && reflect.DeepEqual(spec.Data, schedule.Data) && spec.Mask == schedule.Mask
 }
 
 // keepScoresInCluster removes the destination of a job's scores, so that they do not replace the scores of a schedule.

@@ -13,7 +13,10 @@ import (
 // Advice ends a refusal. The Python client replaces its flags with its own arguments.
 const Advice = "to try this file once, pass --set schedule=null; to replace the schedule, pass --release"
 
-// Edit is a request to store a schedule.
+// runAdvice is like Advice, for a job that leaves the schedule's settings unchanged.
+const runAdvice = "to try this file once, pass --set schedule=null; to change the stored answers and production with it, pass --release"
+
+// Edit is a request to store a schedule, or to run its file.
 type Edit struct {
 	User    string
 	Text    string // the job file
@@ -35,6 +38,26 @@ func Choose(ctx context.Context, uploads lake.Blobs, stored *wire.Schedule, edit
 	case stored.Owner == "" || edit.Release:
 		return edit.User, nil
 	}
-	const format = "%s last changed schedule %s, and this file differs from it (%s): " + Advice
-	return "", &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(format, stored.Owner, stored.Name, summarizeChanges(changes))}
+	return "", refuseChanges(stored, changes, Advice)
+}
+
+// CheckRun returns a conflict if a job would run as a schedule's file, but is an edit that Choose would refuse. It ignores the keys
+// that a single run of that file may override.
+func CheckRun(ctx context.Context, uploads lake.Blobs, stored *wire.Schedule, edit Edit) error {
+	if stored.Owner == "" || stored.Owner == edit.User || edit.Release {
+		return nil
+	}
+	changes, err := compareFiles(ctx, uploads, stored.Spec, edit.Text, "fresh", "source.accept_gap")
+	if err != nil {
+		return fmt.Errorf("compare the job file with schedule %s: %w", stored.Name, err)
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return refuseChanges(stored, changes, runAdvice)
+}
+
+func refuseChanges(stored *wire.Schedule, changes []string, advice string) error {
+	const format = "%s last changed schedule %s, and this file differs from it (%s): %s"
+	return &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(format, stored.Owner, stored.Name, summarizeChanges(changes), advice)}
 }

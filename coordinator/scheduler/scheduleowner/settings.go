@@ -21,7 +21,7 @@ const (
 )
 
 // compareFiles describes each setting in which a submitted job file differs from a stored one, in the order of the keys.
-func compareFiles(ctx context.Context, uploads lake.Blobs, stored, submitted string) (changes []string, err error) {
+func compareFiles(ctx context.Context, uploads lake.Blobs, stored, submitted string, ignored ...string) (changes []string, err error) {
 	after, err := readSettings(submitted)
 	if err != nil {
 		return nil, err
@@ -34,7 +34,7 @@ func compareFiles(ctx context.Context, uploads lake.Blobs, stored, submitted str
 	maps.Copy(all, after)
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		a, b := before[key], after[key]
-		if !reflect.DeepEqual(a, b) && !holdSameFiles(ctx, uploads, a, b) {
+		if !slices.Contains(ignored, key) && !reflect.DeepEqual(a, b) && !holdSameFiles(ctx, uploads, a, b) {
 			changes = append(changes, describeChange(key, a, b))
 		}
 	}
