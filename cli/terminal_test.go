@@ -35,7 +35,11 @@ func TestJobRun_AsksOnATerminalBeforeDiscardingAnswers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var contacted atomic.Bool
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path == "/v1/schedules/a" {
+					http.Error(w, `{"code": "not_found", "error": "no schedule"}`, http.StatusNotFound)
+					return
+				}
 				contacted.Store(true)
 				w.WriteHeader(http.StatusBadRequest)
 			}))
@@ -48,7 +52,7 @@ func TestJobRun_AsksOnATerminalBeforeDiscardingAnswers(t *testing.T) {
 			args := append([]string{"cohort", "job", "run", file, "--addr", server.URL}, strings.Fields(c.flags)...)
 			Main(t.Context(), args, terminal, io.Discard, stderr, nil)
 			if got := contacted.Load(); got != c.proceeds {
-				t.Errorf("the command contacted the cluster: got %t, want %t", got, c.proceeds)
+				t.Errorf("the command has started to submit the job: got %t, want %t", got, c.proceeds)
 			}
 		})
 	}

@@ -83,8 +83,6 @@ func TestJobAPI_DecidesWhatAJobMayChange(t *testing.T) {
 	check("override", request{Spec: owningFile, Overrides: "deploy.replicas"}, permissions{RegisterOnly: true, RegularData: true})
 	check("same name", request{Spec: ownedFile}, held)
 	check("same name, fresh", request{Spec: ownedFile + fresh, Overrides: "fresh"}, held)
-	check("fresh experiment", request{Spec: owningFile + fresh, Overrides: "fresh,train.seed"}, held)
-	check("edited source", request{Spec: strings.Replace(owningFile, "/logs", "/sample", 1), Overrides: "train.seed"}, held)
 	check("other name", request{Spec: renamed(ownedFile)}, permissions{RegisterOnly: true, Regular: true})
 	check("own scores", request{Spec: strings.Replace(ownedFile, "school", "lab", 1)}, permissions{RegisterOnly: true, Exports: true})
 	check("fresh", request{Spec: owningFile + fresh, Overrides: "fresh"}, permissions{Regular: true, Exports: true})
@@ -149,6 +147,59 @@ func TestScheduleAPI_RefusesAColleaguesChange(t *testing.T) {
 		}
 		if s, _ := b.state.Read().Schedule(nil, "nightly"); s.Owner != step.owner {
 			t.Errorf("%s: owner = %q, want %q", step.name, s.Owner, step.owner)
+		}
+	}
+}
+
+func TestJobAPI_RefusesAColleaguesFreshEdit(t *testing.T) {
+	b := newBench(t)
+	b.ready()
+	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: owningFile}); err != nil {
+		t.Fatal(err)
+	}
+	ben := client.New([]string{b.url}, client.Options{Actor: "ben"})
+	defer ben.Close()
+	const fresh = owningFile + "fresh: true\n"
+	for name, c := range map[string]struct {
+		request wire.SubmitRequest
+		want    wire.Code
+	}{
+		"same file":  {wire.SubmitRequest{Spec: fresh, Overrides: "fresh"}, wire.OK},
+		"edit":       {wire.SubmitRequest{Spec: fresh + "priority: 1", Overrides: "fresh"}, wire.CodeConflict},
+		"experiment": {wire.SubmitRequest{Spec: fresh + "priority: 1", Overrides: "fresh,priority"}, wire.OK},
+	} {
+		if _, err := ben.SubmitJob(t.Context(), c.request); code(err) != c.want {
+			t.Errorf("%s: error = %v, want the code %q", name, err, c.want)
+		}
+	}
+}
+
+func TestJobAPI_SaysThatAOneOffRunStoresNothing(t *testing.T) {
+	b := deployedBench(t)
+	if _, err := b.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: owningFile}); err != nil {
+		t.Fatal(err)
+	}
+	run, err := b.api.TriggerSchedule(t.Context(), "nightly")
+	if err != nil {
+		t.Fatal(err)
+	}
+	task := run.ID + "/extract/0"
+	b.must(wire.CmdTaskResult, wire.TaskResult{Task: task, Token: b.place(task), Outputs: map[string]string{"extraction": "E"}})
+
+	for overrides, want := range map[string]bool{"fresh": false, "fresh,train.seed": true} {
+		q := wire.SubmitRequest{Spec: owningFile + "fresh: true", Overrides: overrides, Preflight: &wire.Preflight{}}
+		if plan, err := b.api.PlanJob(t.Context(), q); err != nil || plan.ReadOnly != want {
+			t.Errorf("%s: planned read_only = %t, %v; want %t", overrides, plan.ReadOnly, err, want)
+		}
+		reply, err := b.api.SubmitJob(t.Context(), q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(reply.Note, "stores nothing"); got != want {
+			t.Errorf("%s: note = %q, want a note: %t", overrides, reply.Note, want)
+		}
+		if warnsOfLoss := strings.Contains(reply.Warning, "discards"); warnsOfLoss == want {
+			t.Errorf("%s: warning = %q, want a warning of a loss: %t", overrides, reply.Warning, !want)
 		}
 	}
 }

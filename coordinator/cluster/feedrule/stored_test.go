@@ -31,6 +31,8 @@ func TestExtraction_Start(t *testing.T) {
 		"first run":              {},
 		"regular run":            {run{Access: ReplacesSet, Set: set, Series: series, Newest: newest}, "set"},
 		"backfill":               {run{Access: ReadsOnly, Set: set, Series: series}, "set"},
+		"read-only run":          {run{Access: ReadsUnlessFresh, Set: set, Series: series}, "set"},
+		"fresh read-only run":    {run{Access: ReadsUnlessFresh, Fresh: true, Set: set, Feeder: feeder}, ""},
 		"repeated experiment":    {run{Access: trial, Set: set, Series: series}, "series"},
 		"first experiment":       {run{Access: trial, Set: set, Newest: newest}, "set"},
 		"no set":                 {run{Access: trial, Newest: newest}, "newest"},
@@ -71,6 +73,7 @@ func TestExtraction_StoresAndDiscards(t *testing.T) {
 		"older than an empty set":      {run{Access: regular, Set: &wire.LatestResult{SubmitIndex: 6}}, false},
 		"older than the feeder's run":  {run{Access: regular, Feeder: later}, false},
 		"backfill":                     {run{Access: ReadsOnly, Set: earlier}, false},
+		"read-only run":                {run{Access: ReadsUnlessFresh, Set: earlier}, false},
 		"last experiment of a series":  {run{Access: trial, Set: later, Series: earlier}, true},
 		"older experiment of a series": {run{Access: trial, Set: earlier, Series: later}, false},
 	} {

@@ -24,11 +24,11 @@ func scheduledModel(t *testing.T) *schedulertest.Traffic {
 
 func TestLimitToRegistration_SparesOnlyReleasesAndTheSchedulesFile(t *testing.T) {
 	type outcome struct {
-		RegisterOnly, RegularData bool
-		Role                      wire.RunRole
+		RegisterOnly bool
+		Role         wire.RunRole
 	}
-	regular := outcome{RegularData: true, Role: wire.RegularRun}
-	oneOff := outcome{RegisterOnly: true, RegularData: true, Role: wire.Experiment}
+	regular := outcome{Role: wire.RegularRun}
+	oneOff := outcome{RegisterOnly: true, Role: wire.Experiment}
 	for name, c := range map[string]struct {
 		keys                  string
 		role                  wire.RunRole
@@ -38,7 +38,6 @@ func TestLimitToRegistration_SparesOnlyReleasesAndTheSchedulesFile(t *testing.T)
 		"the schedule's file":   {keys: yearly, role: wire.RegularRun, want: regular},
 		"an override":           {keys: yearly, role: wire.Experiment, want: oneOff},
 		"without the schedule":  {role: wire.RegularRun, want: oneOff},
-		"fresh, no schedule":    {keys: "fresh: true\n", role: wire.RegularRun, want: outcome{RegisterOnly: true, Role: wire.Experiment}},
 		"a release":             {role: wire.RegularRun, release: true, want: regular},
 		"no production version": {role: wire.RegularRun, noProduction: true, want: regular},
 	} {
@@ -48,13 +47,13 @@ func TestLimitToRegistration_SparesOnlyReleasesAndTheSchedulesFile(t *testing.T)
 				h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 1, Stage: wire.Production})
 			}
 			s := mustExpand(t, modelFile(schedulertest.Rasch, c.keys), expand.Run{})
-			submitted := wire.SubmitJob{Job: wire.Job{Role: c.role, RegularData: true}, Stages: s.Stages}
+			submitted := wire.SubmitJob{Job: wire.Job{Role: c.role}, Stages: s.Stages}
 			q := wire.SubmitRequest{Spec: s.Text, Release: c.release}
 			if _, err := expand.LimitToRegistration(h.Store.Read(), &q, &s.Spec, &submitted); err != nil {
 				t.Fatal(err)
 			}
 			j := submitted.Job
-			if diff := cmp.Diff(c.want, outcome{j.RegisterOnly, j.RegularData, j.Role}); diff != "" {
+			if diff := cmp.Diff(c.want, outcome{j.RegisterOnly, j.Role}); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})

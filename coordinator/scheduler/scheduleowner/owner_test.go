@@ -146,3 +146,28 @@ func TestChoose_ShortensALongDifference(t *testing.T) {
 		t.Errorf("difference = %q, want it to end with the number of further changes", got)
 	}
 }
+
+func TestCheckRun_RefusesOnlyAColleaguesEdit(t *testing.T) {
+	const fresh = "fresh: true\n"
+	const gap = head + "source: {kind: lake, lake: {url: /logs}, accept_gap: true}\n"
+	type edit = scheduleowner.Edit
+	for name, c := range map[string]struct {
+		stored, owner string
+		edit          edit
+		wantRefusal   bool
+	}{
+		"fresh":                  {weekly, "ana", edit{User: "ben", Text: weekly + fresh}, false},
+		"accepted gap":           {weekly, "ana", edit{User: "ben", Text: gap}, false},
+		"stored file is fresh":   {weekly + fresh, "ana", edit{User: "ben", Text: gap}, false},
+		"fresh edit":             {weekly, "ana", edit{User: "ben", Text: edited + fresh}, true},
+		"edit that accepts gaps": {edited, "ana", edit{User: "ben", Text: gap}, true},
+		"released edit":          {weekly, "ana", edit{User: "ben", Text: edited + fresh, Release: true}, false},
+		"owner's edit":           {weekly, "ana", edit{User: "ana", Text: edited + fresh}, false},
+		"no owner":               {weekly, "", edit{User: "ben", Text: edited + fresh}, false},
+	} {
+		err := scheduleowner.CheckRun(t.Context(), nil, &wire.Schedule{Name: "weekly", Spec: c.stored, Owner: c.owner}, c.edit)
+		if got := err != nil; got != c.wantRefusal {
+			t.Errorf("%s: error = %v, want a refusal: %t", name, err, c.wantRefusal)
+		}
+	}
+}
