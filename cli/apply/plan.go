@@ -229,7 +229,11 @@ func (p *Planner) planDeployment(ctx context.Context, f deploymentFile) (c Chang
 	if err != nil {
 		return c, err //nolint:wrapcheck // the error already names the coordinator
 	}
-	if refused := m.RefuseRolledBack(&v.ModelVersion); refused != nil {
+	refused := m.RefuseRolledBack(&v.ModelVersion)
+	if refused == nil && f.Deployment.Version == wire.Latest {
+		refused = v.RefuseUnnamed()
+	}
+	if refused != nil {
 		c.Action = Wait
 		c.Fields = nil
 		c.Why = refused.Message

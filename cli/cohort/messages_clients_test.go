@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/scheduler/scheduleowner"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/phrase"
@@ -29,6 +30,7 @@ func TestLint_ClientsMatchOnlyMessagesThatTheServerSends(t *testing.T) {
 		phrase.JobFailed.Format("nightly-4"),
 		phrase.StageFailed.Format("register", "version 2 of model algebra "+phrase.FailedGates.Format("auc")),
 		scheduleowner.Advice,
+		expand.CopyAdvice,
 		string(wire.RolledBack), // a status
 	}
 	notMessages := []string{

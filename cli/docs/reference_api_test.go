@@ -71,7 +71,7 @@ func writeAPI(t *testing.T, b *strings.Builder) {
 		{"Cluster administration and internal", ""}, // all other tags
 	}
 	rows := make([]strings.Builder, len(groups))
-	role := regexp.MustCompile(`\b(admin|operator|viewer|teacher|app|node)\b`)
+	role := regexp.MustCompile(`\b(admin|operator|researcher|viewer|teacher|app|node)\b`)
 	for _, route := range slices.Sorted(maps.Keys(api.Paths)) {
 		for _, method := range slices.Sorted(maps.Keys(api.Paths[route])) {
 			op := api.Paths[route][method]

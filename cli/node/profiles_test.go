@@ -24,9 +24,11 @@ func TestWorkerProfiles_RequireAdmin(t *testing.T) {
 	s.must(err)
 	api := client.New(s.addrs[:1], client.Options{Token: adminToken})
 	defer api.Close()
-	hash := access.HashSecret("viewer")
-	_, err = api.CreateToken(s.ctx, wire.Token{ID: access.TokenID(hash), Name: "viewer", Role: wire.AccessViewer, Hash: hash})
-	s.must(err)
+	for _, role := range []wire.Access{wire.AccessViewer, wire.AccessResearcher} {
+		hash := access.HashSecret(string(role))
+		_, err = api.CreateToken(s.ctx, wire.Token{ID: access.TokenID(hash), Name: string(role), Role: role, Hash: hash})
+		s.must(err)
+	}
 	transport := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // the test's own worker
 	for _, c := range []struct {
 		token, path string
@@ -34,6 +36,7 @@ func TestWorkerProfiles_RequireAdmin(t *testing.T) {
 	}{
 		{"", "/v1/debug/pprof/heap", http.StatusUnauthorized},
 		{"viewer", "/metrics", http.StatusOK},
+		{"researcher", "/metrics", http.StatusOK},
 		{"viewer", "/v1/debug/pprof/heap", http.StatusUnauthorized},
 		{adminToken, "/v1/debug/pprof/heap", http.StatusOK},
 		{adminToken, "/v1/debug/pprof/cmdline", http.StatusNotFound},

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 )
 
 // scrapeGuard restricts a worker's metrics to callers who may read the cluster's metrics: nodes with a certificate, and
-// holders of an admin, operator or viewer token.
+// holders of an admin, operator, researcher or viewer token.
 type scrapeGuard struct {
 	coordinators *knownCoordinators
 	credentials  *pki.Credentials
@@ -30,7 +31,7 @@ func (g *scrapeGuard) wrap(next http.Handler) http.Handler {
 		token, _ := access.BearerToken(r.Header)
 		if r.TLS != nil && len(r.TLS.PeerCertificates) == 0 && !g.allows(r.Context(), token) {
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			http.Error(w, "metrics require a token with the role admin, operator or viewer", http.StatusUnauthorized)
+			http.Error(w, "metrics require a token with the role admin, operator, researcher or viewer", http.StatusUnauthorized)
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -49,7 +50,8 @@ func (g *scrapeGuard) allows(ctx context.Context, token string) bool {
 	if time.Now().Before(until) {
 		return true
 	}
-	if role := g.roleOf(ctx, token); role != wire.AccessAdmin && role != wire.AccessOperator && role != wire.AccessViewer {
+	readers := []wire.Access{wire.AccessAdmin, wire.AccessOperator, wire.AccessResearcher, wire.AccessViewer}
+	if !slices.Contains(readers, g.roleOf(ctx, token)) {
 		return false
 	}
 	g.mu.Lock()

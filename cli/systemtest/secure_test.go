@@ -165,7 +165,7 @@ func TestRoles_RestrictCommands(t *testing.T) {
 	c.run("token", "revoke", id).expect(t, 0, "is revoked")
 	cohort(t, "", viewer, "job", "list", "--addr", c.http[0]).expect(t, 6, "was revoked")
 	c.run("token", "revoke", id).expect(t, 4, "no token")
-	c.run("token", "create", "x", "--role", "root").expect(t, 2, "want admin, operator, viewer, teacher or app")
+	c.run("token", "create", "x", "--role", "root").expect(t, 2, "want admin, operator, researcher, viewer, teacher or app")
 
 	_, other := access.ParseToken(newSecureCluster(t).first)
 	foreign := access.FormatToken(access.NewSecret(), other)

@@ -34,6 +34,8 @@ func newRewording(stored, shown string) rewording {
 
 var rewordings = []rewording{ //nolint:gochecknoglobals // never modified
 	newRewording(`^the cluster has another authority by now$`, "the certificate authority (CA) was rotated in the meantime"),
+	newRewording(`^role "researcher" is unknown$`,
+		"the role researcher requires a finished cluster upgrade; run cohort operator upgrade finish"),
 	newRewording(`^the settings of alerts have changed$`, "the alert settings have changed"),
 	newRewording(`^(alert \S+) is over$`, "$1 is already resolved"),
 	newRewording(`^(alert \S+) is acknowledged by (.*) already$`, "$1 was already acknowledged by $2"),

@@ -5,19 +5,21 @@ import "strings"
 // Access is a role, which determines what the holder of a token may do.
 type Access string
 
-// The roles. An admin has all permissions of an operator, who has all permissions of a viewer, a teacher and an app.
+// The roles. An admin has all permissions of an operator, who has all permissions of a researcher, a teacher and an app. A researcher
+// has all permissions of a viewer.
 const (
-	AccessAdmin    Access = "admin"    // everything
-	AccessOperator Access = "operator" // run jobs, promote models, shift traffic, read students' data
-	AccessViewer   Access = "viewer"   // read everything except students' data
-	AccessTeacher  Access = "teacher"  // read only students, classes and item reports
-	AccessApp      Access = "app"      // query deployed models and record students' answers
-	AccessNode     Access = "node"     // act as a worker or a coordinator
+	AccessAdmin      Access = "admin"      // everything
+	AccessOperator   Access = "operator"   // run jobs, promote models, shift traffic, read students' data
+	AccessResearcher Access = "researcher" // run register-only jobs, read their data and results; requires feature level 32
+	AccessViewer     Access = "viewer"     // read everything except students' data
+	AccessTeacher    Access = "teacher"    // read only students, classes and item reports
+	AccessApp        Access = "app"        // query deployed models and record students' answers
+	AccessNode       Access = "node"       // act as a worker or a coordinator
 )
 
 // Roles lists the roles, in descending order of precedence.
 func Roles() []Access {
-	return []Access{AccessAdmin, AccessOperator, AccessViewer, AccessTeacher, AccessApp, AccessNode}
+	return []Access{AccessAdmin, AccessOperator, AccessResearcher, AccessViewer, AccessTeacher, AccessApp, AccessNode}
 }
 
 // RoleList is a list of roles, separated by spaces. It is a string so that the types that contain it can be compared with ==.

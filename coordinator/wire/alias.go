@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Latest is the version name that selects a model's newest version.
+// Latest is the version name that selects a model's newest version. It skips researchers' versions if the model has others.
 const Latest = "latest"
 
 var aliasName = regexp.MustCompile(`^[a-z][a-z0-9._-]{0,62}$`)

@@ -38,7 +38,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 # login:                 # single sign-on through an OpenID Connect provider; see "cohort docs authentication"
 #   issuer: https://login.example.org
 #   client_id: cohort
-#   groups: {research: operator, teachers: teacher}   # admin | operator | viewer | teacher | app
+#   groups: {research: researcher, teachers: teacher}   # admin | operator | researcher | viewer | teacher | app
 # cors: {origins: [https://app.example.org]}   # web origins that may request predictions; see "cohort docs serving"
 # alerts:                # alert receivers and rules
 #   receivers:           # give secrets as references: env:NAME, file:PATH or vault:PATH#FIELD

@@ -13,7 +13,7 @@ import (
 
 func (p *program) jobRunCommand() *cli.Command {
 	flags := session.ClientFlags(submit.DetachFlag(), submit.SetFlag(), submit.ScheduleCheckFlag(),
-		&cli.BoolFlag{Name: "release", Usage: "release the version, or store the schedule, although the model or schedule has an owner"},
+		&cli.BoolFlag{Name: "release", Usage: "release the version, and store answers or the schedule, although they have an owner"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"})
 	c := p.Command("run", "FILE", "submit a job and show its progress", flags, p.jobRun)
 	c.Description = submit.JobFileHelp + submit.ScheduleHelp + `

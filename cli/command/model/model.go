@@ -29,7 +29,7 @@ const refHelp = `MODEL is NAME@VERSION or NAME. VERSION is a number, an alias, "
 "latest". NAME alone selects the production version, or the latest version if none is in
 production. Versions that an MLflow client registered are called external. If the model also has
 versions from a pipeline, the selectors "production", "staging" and "latest" ignore the external
-versions.`
+versions. "latest" skips researchers' versions if the model has others.`
 
 // currentVersions returns the selectors that are tried, in order, for a NAME without a version.
 func currentVersions() []string { return []string{string(wire.Production), wire.Latest} }

@@ -23,7 +23,7 @@ func (p *program) modelPromoteCommand() *cli.Command {
 		session.ReasonFlag(), modelCheckFlag(),
 	)
 	c := p.Command("promote", "MODEL", "move a model version to production or to another registry stage", flags, p.promoteModel)
-	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the latest version.
+	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the latest version that is not a researcher's.
 
 To enter production, a version must pass its gates (otherwise the exit code is 3), and it must
 have been evaluated against the current production version (otherwise the exit code is 5). The
@@ -44,7 +44,7 @@ func (p *program) promoteModel(c *cli.Context) error {
 	if err := modelref.CheckForceHasReason(c); err != nil {
 		return err
 	}
-	api, v, err := modelref.Version(p.Session, c, wire.Latest)
+	api, v, err := modelref.VersionToRelease(p.Session, c, wire.Latest)
 	if err != nil {
 		return err
 	}

@@ -29,12 +29,13 @@ func (p *program) tokenCommand() *cli.Command {
 
 func (p *program) tokenCreateCommand() *cli.Command {
 	flags := session.ClientFlags(
-		&cli.StringFlag{Name: "role", Usage: "`ROLE` of the token: admin, operator, viewer, teacher or app; required"},
+		&cli.StringFlag{Name: "role", Usage: "`ROLE` of the token: admin, operator, researcher, viewer, teacher or app; required"},
 		&cli.StringFlag{Name: "ttl", Value: "90d", Usage: "`DURATION` until the token expires, such as 8h or 90d; 0 means that it never expires"})
 	c := p.Command("create", "NAME", "create an API token and print it once", flags, func(c *cli.Context) error {
 		role := wire.Access(c.String("role"))
 		if role == wire.AccessNode || !slices.Contains(wire.Roles(), role) {
-			return exitcode.Usagef("--role %q: want admin, operator, viewer, teacher or app (for a node: cohort operator join-token)", role)
+			return exitcode.Usagef("--role %q: want admin, operator, researcher, viewer, teacher or app "+
+				"(for a node: cohort operator join-token)", role)
 		}
 		return apitoken.CreateToken(p.Session, c, wire.Token{Name: c.Args().First(), Role: role})
 	})

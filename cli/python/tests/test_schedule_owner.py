@@ -1,5 +1,6 @@
 """Tests that a colleague's edited copy does not replace a schedule."""
 
+import hashlib
 import os
 import unittest
 from unittest import mock
@@ -35,3 +36,16 @@ class ScheduleOwnerTest(unittest.TestCase):
         self.assertEqual(self.owner(), "zoë@school")
         self.submit_as("ben", 2, release=True)
         self.assertEqual(self.owner(), "ben")
+
+    def test_a_researchers_refusal_names_arguments_that_work(self) -> None:
+        token = {"name": "ben", "role": "researcher", "hash": hashlib.sha256(b"secret").hexdigest()}
+        self.client._transport.request("POST", "/v1/tokens", token)
+        job = {"name": "weekly", "kind": "graph", "schedule": "@yearly", "stages": [{"name": "one", "kind": "noop"}]}
+        ben = cohort.Client(self.client._transport._arguments[0], token="secret")
+        self.addCleanup(ben.close)
+        with self.assertRaises(cohort.Denied) as refusal:
+            ben.submit(job)
+        self.assertIn('pass settings={"name": "NEW", "schedule": None}', str(refusal.exception))
+
+        done = ben.run(job, {"name": "NEW", "schedule": None}, progress=False)
+        self.assertTrue(done["register_only"])

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/scheduler/expand"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -193,6 +194,8 @@ func checkAccess(rt *route.Route, id access.Identity, node string) error {
 			Code:    wire.CodeUnauthenticated,
 			Message: "this cluster requires authentication: run \"cohort login\", or send a token (COHORT_TOKEN, or the header Authorization: Bearer)",
 		}
+	case id.Role == wire.AccessResearcher && rt.Pattern == putSchedulePattern:
+		return expand.RefuseResearchersSchedule()
 	case may&kind == 0:
 		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not allowed to do this: it requires the role " + rolesOf(may)}
 	case kind == route.Worker && rt.Has(route.Own) && node != id.NodeID:
@@ -235,5 +238,5 @@ func forwardIdentity(r *http.Request, header http.Header) error {
 // callersOf maps each role to its kind of caller.
 var callersOf = map[wire.Access]route.Callers{ //nolint:gochecknoglobals // never modified
 	wire.AccessAdmin: route.Admin, wire.AccessOperator: route.Operator, wire.AccessViewer: route.Viewer, wire.AccessApp: route.App,
-	wire.AccessTeacher: route.Teacher, "": route.Anonymous,
+	wire.AccessResearcher: route.Researcher, wire.AccessTeacher: route.Teacher, "": route.Anonymous,
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func (a *api) blobRoutes() []route.Route {
-	const users = route.Operators | route.Worker | route.Coordinator
+	const users = route.Researchers | route.Worker | route.Coordinator
 	get, put := a.blobHandlers(a.Blobs)
 	all := []route.Route{
 		route.Anywhere("GET /v1/blobs/{hash}", users, route.Raw(nil, route.Octets, get), "Download a blob").With(route.ReadsStudents | route.NeedsDisk),

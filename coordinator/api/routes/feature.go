@@ -25,7 +25,7 @@ func (a *api) featureRoutes() []route.Route {
 			route.Param("b", "", "The second feature set: its id or the name of a pipeline.")),
 		route.OnLeader("GET /v1/features/{id}", route.Readers, readHandler(a, a.getFeatureSet),
 			"Get a feature set. If the id is a pipeline name, the response is that pipeline's newest feature set"),
-		route.OnLeader("GET /v1/features/{id}/students/{student}", route.Operators, readHandler(a, a.getStudentFeatures),
+		route.OnLeader("GET /v1/features/{id}/students/{student}", route.Researchers, readHandler(a, a.getStudentFeatures),
 			"Get a student's features; the student id must be masked as in the feature set",
 			route.Param("cut", 0, "Use only events before this time, in Unix microseconds."),
 			route.Param("events", 0, "Number of the student's most recent events to include.")).With(route.ReadsStudents),

@@ -30,8 +30,8 @@ type Config struct {
 	Scopes []string `yaml:"scopes"`
 	// GroupsClaim is the claim of the ID token that lists the user's groups. Default: `groups`.
 	GroupsClaim string `yaml:"groups_claim"`
-	// Groups maps each group to a role: `admin`, `operator`, `viewer`, `teacher` or `app`. A user in several groups gets
-	// all of their roles.
+	// Groups maps each group to a role: `admin`, `operator`, `researcher`, `viewer`, `teacher` or `app`. A user in several
+	// groups gets all of their roles.
 	Groups map[string]wire.Access `yaml:"groups"`
 	// CA is the path of a PEM file with the CAs that may sign the provider's certificate. Default: the system's CAs.
 	CA string `yaml:"ca"`
@@ -50,7 +50,7 @@ const (
 
 // userRoles returns the roles that users can have, most privileged first. The node role is not among them.
 func userRoles() []wire.Access {
-	return []wire.Access{wire.AccessAdmin, wire.AccessOperator, wire.AccessViewer, wire.AccessTeacher, wire.AccessApp}
+	return []wire.Access{wire.AccessAdmin, wire.AccessOperator, wire.AccessResearcher, wire.AccessViewer, wire.AccessTeacher, wire.AccessApp}
 }
 
 // IsZero reports whether the login section is absent, which disables single sign-on.
@@ -74,7 +74,7 @@ func (c Config) Check(path string, note func(path, format string, args ...any)) 
 		}
 	}
 	if len(c.Groups) == 0 {
-		note(path+".groups", "is missing: it maps the provider's groups to roles, such as {research: operator}")
+		note(path+".groups", "is missing: it maps the provider's groups to roles, such as {research: researcher}")
 	}
 	for _, group := range sortedGroups(c.Groups) {
 		if role := c.Groups[group]; !slices.Contains(userRoles(), role) {

@@ -61,8 +61,8 @@ func TestConfig_ReportsEveryErrorWithLineNumber(t *testing.T) {
 c.yaml:2: login.issuer must begin with https:// (http is allowed only for a provider on this machine)
 c.yaml:3: login.client_secret is a secret and must be given as a reference: env:NAME, file:PATH or vault:PATH#FIELD
 c.yaml:4: login.scopes contains "email groups", which is not a valid scope: use a list such as [email, groups]
-c.yaml:6: login.groups.staff "node" is not a user role; known: admin, operator, viewer, teacher, app
-c.yaml:7: login.groups.boss "root" is not a user role; known: admin, operator, viewer, teacher, app
+c.yaml:6: login.groups.staff "node" is not a user role; known: admin, operator, researcher, viewer, teacher, app
+c.yaml:7: login.groups.boss "root" is not a user role; known: admin, operator, researcher, viewer, teacher, app
 c.yaml:8: login.lifetime "5s" is not a duration of at least one minute, such as 12h`
 	if err == nil || err.Error() != want {
 		t.Errorf("faults:\n%v", err)

@@ -190,6 +190,19 @@ func TestVerify_TrustsProviderOnlyWithConfiguredCA(t *testing.T) {
 	}
 }
 
+func TestVerify_RanksAResearcherBetweenOperatorAndViewer(t *testing.T) {
+	t.Parallel()
+	p := oidctest.Start(t)
+	c := configOf(p)
+	c.Groups = map[string]wire.Access{"ops": wire.AccessOperator, "lab": wire.AccessResearcher, "staff": wire.AccessViewer}
+	for other, want := range map[string]wire.Access{"ops": wire.AccessOperator, "staff": wire.AccessResearcher} {
+		token := p.Token(map[string]any{"nonce": oidc.Nonce(mine), "groups": []string{"lab", other}})
+		if got, err := verifier(t, c).Verify(t.Context(), token, mine); err != nil || got.Role != want {
+			t.Errorf("groups lab and %s: role = %q, %v; want %q", other, got.Role, err, want)
+		}
+	}
+}
+
 func TestVerify_GrantsRolesOfAllGroups(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)

@@ -41,7 +41,7 @@ func failedJobs(v *state.View, w *state.Watch, now int64) []wire.Attention {
 	items := []wire.Attention{}
 	seenNames := map[string]bool{}
 	for _, j := range v.JobsWith(w, state.JobFilter{Status: wire.Failed}, maxFailures) {
-		if seenNames[j.Name] || j.Role == wire.Benchmark {
+		if seenNames[j.Name] || j.Role == wire.Benchmark || j.ByResearcher {
 			continue
 		}
 		seenNames[j.Name] = true
@@ -74,6 +74,10 @@ func hasLaterRun(v *state.View, w *state.Watch, j *wire.Job) bool {
 // version is ready to be promoted, cannot be promoted automatically, or was rolled back automatically.
 func versionAttention(v *state.View, w *state.Watch, m *wire.Model) (wire.Attention, bool) {
 	version, ok := v.Version(w, m.Name, m.LastTrained())
+	if ok && version.MustBeNamed() { // an experiment must not hide the version before it
+		version, ok = v.VersionNamed(w, m.Name, wire.Latest)
+		ok = ok && !version.MustBeNamed()
+	}
 	if !ok || version.Stage == wire.Production || version.Stage == wire.Archived {
 		return wire.Attention{}, false
 	}

@@ -20,7 +20,8 @@ func (t *tx) putToken(c wire.PutToken) (string, *wire.Error) {
 	if err != nil || len(sum) != sha256.Size || token.ID == "" {
 		return "", refuseWith(wire.CodeInvalid, "a token needs an id and the SHA-256 of its secret in hex")
 	}
-	if !slices.Contains(wire.Roles(), token.Role) {
+	isTooNew := token.Role == wire.AccessResearcher && t.level() < featurelevel.Researchers
+	if isTooNew || !slices.Contains(wire.Roles(), token.Role) {
 		return "", refuseWith(wire.CodeInvalid, "role %q is unknown", token.Role)
 	}
 	if firstRecord[wire.Token](t.Txn, tableTokens, "id", token.ID) != nil {

@@ -121,6 +121,7 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	}
 
 	v.Job = s.Job
+	v.ByResearcher = t.job(s.Job).ByResearcher
 	v.Evaluation = ""
 	v.Reevaluation = ""
 	v.AUC = 0
@@ -136,6 +137,10 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 		v.IDColumns = t.idColumnsOf(&v)
 		v.FollowsSchedule = t.followsSchedule(&v)
 		return t.addTrainedVersion(v), nil
+	}
+	if existing.ByResearcher && !v.ByResearcher {
+		t.putVersion(*existing, func(v *wire.ModelVersion) { v.ByResearcher = false })
+		existing = t.version(existing.Model, existing.Version)
 	}
 	t.noteReevaluation(existing, &v)
 	return existing.Version, nil

@@ -50,11 +50,7 @@ func (v *View) VersionNamed(w *Watch, model, name string) (*wire.ModelVersion, b
 	case number == 0 && len(externalInStage) > 0:
 		number = slices.Max(externalInStage)
 	case name == wire.Latest:
-		for _, version := range v.Versions(w, model) { // oldest first, so the last match wins
-			if version.External == nil || !hasPipelineVersions {
-				number = version.Version
-			}
-		}
+		number = latestOf(v.Versions(w, model), hasPipelineVersions)
 	default:
 		if parsed, err := strconv.Atoi(name); err == nil {
 			number = parsed
@@ -64,6 +60,21 @@ func (v *View) VersionNamed(w *Watch, model, name string) (*wire.ModelVersion, b
 		return nil, false
 	}
 	return v.Version(w, model, number)
+}
+
+// latestOf returns the number of the version that wire.Latest selects, or 0. versions is ordered oldest first.
+func latestOf(versions []*wire.ModelVersion, skipsExternal bool) int {
+	newestOfResearchers := 0
+	for _, version := range slices.Backward(versions) {
+		switch {
+		case version.External != nil && skipsExternal:
+		case version.MustBeNamed():
+			newestOfResearchers = max(newestOfResearchers, version.Version)
+		default:
+			return version.Version
+		}
+	}
+	return newestOfResearchers
 }
 
 // Evaluation finds an evaluation by "JOB/STAGE".

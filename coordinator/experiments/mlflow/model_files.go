@@ -94,9 +94,9 @@ func listModelDir(v *state.View, dir string) (found []fileInfo) {
 	return found
 }
 
-// downloadModelFile responds with one of modelFiles. Like any other download of weights, it requires the operator role.
+// downloadModelFile responds with one of modelFiles. Like any other download of weights, it requires the researcher role.
 func (s *server) downloadModelFile(w http.ResponseWriter, r *http.Request, version *wire.ModelVersion, file string) error {
-	if err := checkOperator(r.Context()); err != nil {
+	if err := checkRole(r.Context(), wire.AccessResearcher); err != nil {
 		return err
 	}
 	var content bytes.Buffer

@@ -99,6 +99,9 @@ func plannedLogUsers(v *state.View) (users []logUser) {
 		}
 	}
 	for _, j := range v.OpenJobs() {
+		if j.ByResearcher { // it deploys nothing
+			continue
+		}
 		// Backfills and benchmarks omit the promotion that their files describe.
 		if !slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool { return s.Kind == stagekind.Promote }) {
 			continue

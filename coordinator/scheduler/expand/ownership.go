@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// This file decides what a submitted job may change if a schedule owns its model. Apply enforces wire.Job.RegisterOnly.
+// This file decides what a submitted job may release. Apply enforces wire.Job.RegisterOnly.
 
 // SchedulesOf returns the files of the stored schedules, including paused schedules, that register versions of a model.
 func SchedulesOf(v *state.View, model string) (files []jobfile.Spec) {
@@ -42,8 +42,12 @@ func indexOfName(files []jobfile.Spec, name string) int {
 }
 
 // LimitToRegistration makes a submitted job register-only if a schedule owns its model, and returns the name of that schedule.
-// Otherwise it changes nothing, and returns "". spec is the parsed file of the request q.
+// A researcher's job is always register-only. spec is the parsed file of the request q.
 func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spec, c *wire.SubmitJob) (schedule string, err error) {
+	if c.Job.ByResearcher {
+		withholdRelease(c)
+		return "", keepScoresInCluster(c.Stages)
+	}
 	m, ok := v.Model(nil, spec.Register.Model)
 	if q.Release || !ok || m.Production == 0 {
 		return "", nil
@@ -54,8 +58,7 @@ func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spe
 		return "", nil
 	}
 
-	c.Job.RegisterOnly = true
-	c.Deploy = nil
+	withholdRelease(c)
 	if _, isScheduled := v.Schedule(nil, spec.Name); isScheduled {
 		c.Job.Role = wire.Experiment
 	}
@@ -65,7 +68,12 @@ func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spe
 	return owners[max(namesake, 0)].Name, err
 }
 
-// keepScoresInCluster removes the destination of a job's scores, so that they do not replace the scores of a schedule.
+func withholdRelease(c *wire.SubmitJob) {
+	c.Job.RegisterOnly = true
+	c.Deploy = nil
+}
+
+// keepScoresInCluster removes the destination of a job's scores, so that they do not replace the scores of production.
 func keepScoresInCluster(stages []wire.Stage) error {
 	b := builder{}
 	for k, s := range stages {

@@ -65,6 +65,7 @@ type Callers uint16
 const (
 	Admin Callers = 1 << iota
 	Operator
+	Researcher
 	Viewer
 	Teacher
 	App
@@ -73,10 +74,11 @@ const (
 	Joining
 	Anonymous // has neither a token nor a certificate
 
-	Anyone    = Known | Joining | Anonymous
-	Known     = Readers | Teacher | App
-	Readers   = Operators | Viewer | Worker | Coordinator
-	Operators = Admin | Operator
+	Anyone      = Known | Joining | Anonymous
+	Known       = Readers | Teacher | App
+	Readers     = Researchers | Viewer | Worker | Coordinator
+	Researchers = Operators | Researcher
+	Operators   = Admin | Operator
 )
 
 // Traits is a set of properties that change how the router treats a route.

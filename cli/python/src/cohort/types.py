@@ -183,7 +183,7 @@ class Job(TypedDict, total=False):
     test_auc: float  # absent if the job skipped its training
     retryable: bool
     notices: list[Notice]  # absent if there are none
-    register_only: bool  # a schedule owns the model, so the job releases nothing
+    register_only: bool  # a schedule owns the model, or a researcher submitted the job, so it releases nothing
     loss: float
     valid_auc: float
     submitted_ms: int
