@@ -18,6 +18,7 @@ async function bodyOf(request: IncomingMessage): Promise<URLSearchParams> {
 
 export class Provider {
   groups = ['research'] // of the next visitor
+  prompt: string | null = null // of the latest authorization request
   private readonly server: Server
   private readonly codes = new Map<string, URLSearchParams>()
 
@@ -44,6 +45,7 @@ export class Provider {
       reply.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(value))
     if (at.pathname === '/auth') {
       const code = randomUUID()
+      this.prompt = at.searchParams.get('prompt')
       this.codes.set(code, at.searchParams)
       const back = new URL(at.searchParams.get('redirect_uri') ?? '')
       back.search = new URLSearchParams({ code, state: at.searchParams.get('state') ?? '' }).toString()

@@ -45,6 +45,21 @@ test('a viewer is offered nothing that the role may not do', async () => {
   await operator.getByRole('button', { name: `Stop ${job}` }).waitFor()
 })
 
+test('a researcher is offered the actions of own jobs only', async () => {
+  const token = cluster.run('token', 'create', 'rita', '--role', 'researcher', '-q')
+  const page = await logIn(token, '#/jobs')
+  onTestFinished(() => page.context().close())
+  const submitted = await page.request.post(`${cluster.url}/v1/jobs`, {
+    headers: { Authorization: `Bearer ${token}` },
+    data: { spec: 'name: trial\nkind: graph\nstages: [{name: a, kind: noop}]\n' },
+  })
+  const { id } = await submitted.json()
+  await page.getByRole('button', { name: `Stop ${id}` }).waitFor()
+  await page.getByRole('link', { name: job }).first().waitFor()
+  expect(await page.getByRole('button', { name: `Stop ${job}` }).count()).toBe(0)
+  expect(await page.getByRole('link', { name: 'Student' }).count()).toBe(0)
+})
+
 test('a viewer previews and downloads an artifact with a token', async () => {
   const headers = {
     Authorization: `Bearer ${cluster.run('token', 'create', 'uploader', '--role', 'operator', '-q')}`,
@@ -247,6 +262,29 @@ test('logging out revokes a single sign-on token, unless it was pasted', async (
   await page.getByLabel('Token').waitFor()
   await expect.poll(() => statusOf(page, token), { timeout: 20_000 }).toBe(401)
   expect(await page.getByRole('alert').count()).toBe(0)
+})
+
+test('after a logout, logins ask for credentials until one has succeeded', async () => {
+  const { page } = await signOn()
+  expect(provider.prompt).toBeNull()
+  await page.getByRole('button', { name: 'Log out' }).click()
+  const logInInNewTab = async (expected: string) => {
+    const tab = await page.context().newPage()
+    await tab.goto(cluster.url)
+    await tab.getByRole('button', { name: /Log in at 127.0.0.1/ }).click()
+    await tab.getByText(expected).waitFor()
+    return provider.prompt
+  }
+
+  const { groups } = provider
+  onTestFinished(() => {
+    provider.groups = groups
+  })
+  provider.groups = ['strangers']
+  expect(await logInInNewTab('strangers')).toBe('login')
+  provider.groups = groups
+  expect(await logInInNewTab('ann · viewer')).toBe('login')
+  expect(await logInInNewTab('ann · viewer')).toBeNull()
 })
 
 test('logging out hides the data while the coordinator does not respond', async () => {

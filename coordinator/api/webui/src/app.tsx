@@ -226,7 +226,7 @@ function Nowhere({ who }: { who: WhoAmI }) {
       <p>
         {who.role !== 'app'
           ? 'This page does not exist, or your role cannot view it. Choose a page from the menu.'
-          : `The role ${who.role} is for programs. To use the web UI, log in as a teacher, viewer, operator or admin.`}
+          : `The role ${who.role} is for programs. To use the web UI, log in as a teacher, viewer, researcher, operator or admin.`}
       </p>
     </div>
   )

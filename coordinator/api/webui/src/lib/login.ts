@@ -5,6 +5,9 @@ import { hex, randomText, read, write } from './api'
 import { forgetToken, keepToken, sessionToken } from './token'
 
 const key = 'cohort.login'
+// loggedOutKey marks a logout in localStorage, because the next user may open another tab. The provider's own
+// session continues, so it would otherwise log that user in as the previous one.
+const loggedOutKey = 'cohort.logged-out'
 
 // Started is the state that is saved while the user logs in at the provider.
 interface Started {
@@ -50,6 +53,7 @@ export async function startLogin(at: URL): Promise<string> {
   at.searchParams.set('nonce', base64url(await sha256(started.secret)))
   at.searchParams.set('code_challenge', base64url(await sha256(started.verifier)))
   at.searchParams.set('code_challenge_method', 'S256')
+  if (localStorage.getItem(loggedOutKey)) at.searchParams.set('prompt', 'login')
   return at.href
 }
 
@@ -71,6 +75,7 @@ export async function finishLogin(): Promise<string> {
     const { id_token } = await write<{ id_token: string }>('/v1/login/code', exchange)
     const token = randomText() + randomText()
     await write('/v1/login', { id_token, nonce: started.secret, hash: hex(await sha256(token)) })
+    localStorage.removeItem(loggedOutKey) // not earlier, or leaving the provider's form would skip it next time
     keepToken(token, 'login')
     return ''
   } catch (err) {
@@ -83,6 +88,7 @@ export async function finishLogin(): Promise<string> {
 export async function logOut(): Promise<void> {
   const token = sessionToken()
   forgetToken()
+  localStorage.setItem(loggedOutKey, 'true')
   if (!token) return
   try {
     await write('/v1/logout', {}, token, { keepalive: true }) // the user may close the tab next

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { quoteShell } from './command'
 import { link, parseRoute } from './route'
-import { may } from './session'
+import { may, mayChange } from './session'
+import type { WhoAmI } from './types'
 
 test('a link leads to what it was made of', () => {
   const parts = ['students', 'a/b?c#d%', '<b>']
@@ -34,6 +35,18 @@ test('roles include those that may do less', () => {
       may({ name: '', role: 'app' }, 'viewer') ||
       may({ name: '', role: 'node' }, 'viewer'),
   ).toBe(false)
+})
+
+test('a researcher is a viewer who may change own register-only jobs', () => {
+  const ben: WhoAmI = { name: 'ben', role: 'researcher' }
+  const own = { owner: 'ben', register_only: true }
+  const roles = ['viewer', 'researcher', 'teacher', 'operator'] as const
+  expect(roles.filter((role) => may(ben, role))).toEqual(['viewer', 'researcher'])
+  expect(mayChange(ben, own)).toBe(true)
+  expect(mayChange(ben, { ...own, owner: 'ann' })).toBe(false)
+  expect(mayChange(ben, { owner: 'ben' })).toBe(false)
+  expect(mayChange({ name: 'ben', role: 'viewer' }, own)).toBe(false)
+  expect(mayChange({ name: 'ann', role: 'operator' }, own)).toBe(true)
 })
 
 test('a shell takes a quoted text as one word', () => {

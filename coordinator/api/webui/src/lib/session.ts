@@ -4,7 +4,7 @@ import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import { ApiError, read, sleep } from './api'
 import { hasToken, onToken } from './token'
-import type { Role, WhoAmI } from './types'
+import type { Job, Role, WhoAmI } from './types'
 
 export type Session =
   | { kind: 'asking'; lost?: boolean } // lost: the coordinator is not responding
@@ -14,7 +14,14 @@ export type Session =
 // may reports whether a user has the needed role, or a role that includes it.
 export function may({ role, also }: WhoAmI, needed: Role): boolean {
   if (role === 'admin' || (role === 'operator' && needed !== 'admin')) return true
+  if (role === 'researcher' && needed === 'viewer') return true
   return role === needed || (also?.split(' ').includes(needed) ?? false)
+}
+
+// mayChange reports whether a user may stop, retry and mark a job.
+export function mayChange(who: WhoAmI, job: Pick<Job, 'owner' | 'register_only'>): boolean {
+  const isOwnExperiment = job.owner === who.name && job.register_only === true
+  return may(who, isOwnExperiment ? 'researcher' : 'operator')
 }
 
 const Person = createContext<WhoAmI>({ name: '', role: 'viewer' })

@@ -60,13 +60,13 @@ export type JobMetrics = Omit<Schemas['JobMetrics'], 'stages'> & { stages: Stage
 export type WhoAmI = Schemas['WhoAmI'] & { role: Role }
 export type MeanAUC = Schemas['MeanAUC'] & { jobs: string[] }
 export type EpochMeasure = Exclude<keyof Epoch, 'rejected'>
-export type Marked = Pick<Job, 'id' | 'nickname' | 'marks'>
+export type Marked = Pick<Job, 'id' | 'nickname' | 'marks' | 'owner' | 'register_only'>
 export type LiveMeasures = Pick<LiveReport, 'answers' | 'right' | 'auc' | 'calibration_error'>
 
 // The OpenAPI description does not constrain the following types, so they are written by hand.
 
 export type Status = 'pending' | 'running' | 'done' | 'failed' | 'stopped'
-export type Role = 'admin' | 'operator' | 'viewer' | 'teacher' | 'app' | 'node'
+export type Role = 'admin' | 'operator' | 'researcher' | 'viewer' | 'teacher' | 'app' | 'node'
 export type Value = string | number | boolean | null | Value[] | { [key: string]: Value }
 type ComparedSetting = { key: string; values: Value[]; incidental?: boolean; neutral?: boolean }
 export type Comparison = Pick<Schemas['Comparison'], 'best_run' | 'no_best_reason' | 'missing'> & {

@@ -61,7 +61,7 @@ export function RunTable({ settings, rows, hasBest, lit, light }: Props) {
     measure('Selected epoch', (run) => run.best?.epoch, 0),
     ...settings.trailing.map(settingColumn),
   ]
-  if (useMay('operator')) columns.push({ head: 'Note', cell: (r) => <EditMarks run={r.run} /> })
+  if (useMay('researcher')) columns.push({ head: 'Note', cell: (r) => <EditMarks run={r.run} /> })
   return (
     <Scroll label="Runs and the settings that differ">
       <Table

@@ -1,10 +1,12 @@
 import { path, write } from '../lib/api'
 import { describeResumption } from '../lib/jobs'
+import { mayChange, usePerson } from '../lib/session'
 import type { Job } from '../lib/types'
 import { Ask } from '../ui/ask'
 
-// JobActions shows the action that is available in a job's current state.
+// JobActions shows the action that is available in a job's current state, if the user may change the job.
 export function JobActions({ job }: { job: Job }) {
+  if (!mayChange(usePerson(), job)) return null
   if (job.status === 'running' || job.status === 'pending') {
     return (
       <Ask

@@ -10,8 +10,8 @@ export function JobFeatures({ result: { features: f } }: { result: JobResult }) 
       <h2>Feature tables</h2>
       <p>
         The tables <code>users</code>, <code>skills</code> and <code>items</code> describe{' '}
-        {plural(f.students, 'student')}, {plural(f.skills, 'skill')} and {plural(f.items, 'item')}. An
-        operator can export them:
+        {plural(f.students, 'student')}, {plural(f.skills, 'skill')} and {plural(f.items, 'item')}. A
+        researcher or an operator can export them:
       </p>
       <Command text={`cohort feature export ${f.id.slice(0, 12)} --table users --to users.parquet`} />
     </section>

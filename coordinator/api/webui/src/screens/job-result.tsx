@@ -18,7 +18,7 @@ import { OverlapNote } from './overlap'
 
 // Result compares a job's model with its baselines, and summarizes its training and registration.
 export function Result({ job: { id, result: r } }: { job: Job }) {
-  const operator = useMay('operator')
+  const mayDownload = useMay('researcher')
   if (!r.test) return null
   const e = r.evaluation
   const rows = [
@@ -40,7 +40,7 @@ export function Result({ job: { id, result: r } }: { job: Job }) {
         <h2 title="A student’s first answer is not predicted, because there is no history before it.">
           Test results on held-out answers
         </h2>
-        <span class="actions">{operator && <Act run={savePredictions}>Download predictions</Act>}</span>
+        <span class="actions">{mayDownload && <Act run={savePredictions}>Download predictions</Act>}</span>
       </div>
       <MeasureTable caption="Metrics on held-out answers" rows={rows.filter((row) => row.of)} />
       {r.evaluation && <OverlapNote of={r.evaluation} />}

@@ -3,7 +3,6 @@ import { startWithGates } from '../lib/alerts'
 import { decimal, duration, plural } from '../lib/format'
 import { epochOf, warningsOf } from '../lib/jobs'
 import { link, parseRoute, setQuery, useRoute } from '../lib/route'
-import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
 import { Clamp, Detail } from '../ui/clamp'
 import { DateTime } from '../ui/date-time'
@@ -18,7 +17,6 @@ const selectionOf = (query: URLSearchParams) => query.get('selected')?.split(','
 // JobTable lists jobs, and lets the user select jobs to compare. `empty` replaces a table without jobs.
 export function JobTable({ jobs, empty }: { jobs: Job[]; empty?: ComponentChildren }) {
   const chosen = selectionOf(useRoute().query)
-  const operator = useMay('operator')
   const toggle = (id: string) => {
     const ids = selectionOf(parseRoute(location.hash).query) // the URL may be ahead of this render
     setQuery('selected', (ids.includes(id) ? ids.filter((c) => c !== id) : [...ids, id]).join())
@@ -100,7 +98,7 @@ export function JobTable({ jobs, empty }: { jobs: Job[]; empty?: ComponentChildr
               cell: (j) => (
                 <span class="actions">
                   <a href={link(['jobs', j.id, 'logs'])}>Logs</a>
-                  {operator && <JobActions job={j} />}
+                  <JobActions job={j} />
                 </span>
               ),
             },

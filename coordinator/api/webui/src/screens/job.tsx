@@ -5,7 +5,6 @@ import { hasTraining } from '../lib/jobs'
 import { useLive, useNow, useOnce } from '../lib/live'
 import { useJobIDsInURL } from '../lib/nicknames'
 import { link, type Route } from '../lib/route'
-import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
 import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
@@ -68,7 +67,6 @@ export function JobScreen({ route }: { route: Route }) {
 
 function Head({ job: j }: { job: Job }) {
   const now = useNow(1_000)
-  const operator = useMay('operator')
   const r = j.result
   const user = j.owner === `schedule ${j.schedule}` ? undefined : j.owner
   return (
@@ -81,7 +79,7 @@ function Head({ job: j }: { job: Job }) {
         <span class="actions">
           {hasTraining(j) && <a href={link(['compare'], { name: j.name })}>Compare runs</a>}
           <EditMarks run={j} />
-          {operator && <JobActions job={j} />}
+          <JobActions job={j} />
         </span>
       </div>
       <p class="dim">

@@ -1,5 +1,5 @@
 import { path, write } from '../lib/api'
-import { useMay } from '../lib/session'
+import { mayChange, usePerson } from '../lib/session'
 import type { Marked } from '../lib/types'
 import { Act } from '../ui/act'
 import { Ask } from '../ui/ask'
@@ -8,10 +8,10 @@ export function nicknameOf(run: Marked): string {
   return run.nickname ?? run.id
 }
 
-// Star shows whether a run is starred. Operators can toggle the star.
+// Star shows whether a run is starred. Whoever may change the job can toggle the star.
 export function Star({ run }: { run: Marked }) {
   const starred = run.marks?.starred ?? false
-  if (!useMay('operator')) {
+  if (!mayChange(usePerson(), run)) {
     return starred ? (
       <span class="star" role="img" aria-label="starred">
         ★
@@ -26,9 +26,9 @@ export function Star({ run }: { run: Marked }) {
   )
 }
 
-// EditMarks lets an operator name a run and write a note on it.
+// EditMarks lets the user name a run and write a note on it.
 export function EditMarks({ run }: { run: Marked }) {
-  if (!useMay('operator')) return null
+  if (!mayChange(usePerson(), run)) return null
   return (
     <Ask
       label="Note"

@@ -36,7 +36,7 @@ export function RunScreen({ route: { parts, query } }: { route: Route }) {
 
 function Head({ info: r, parent }: { info: RunInfo; parent: string | undefined }) {
   const now = useNow()
-  const operator = useMay('operator')
+  const mayEdit = useMay('researcher')
   const experiment = useExperiments().value?.experiments.find((e) => e.experiment_id === r.experiment_id)
   const deleted = r.lifecycle_stage === 'deleted'
   const killed = { run_id: r.run_id, status: 'KILLED', end_time: r.last_logged_time }
@@ -47,7 +47,7 @@ function Head({ info: r, parent }: { info: RunInfo; parent: string | undefined }
         <RunState info={r} now={now} />
         <span class="actions">
           {!r.last_logged_time && <a href={link(['jobs', r.run_id])}>View job</a>}
-          {operator && !deleted && isSilent(r, now) && (
+          {mayEdit && !deleted && isSilent(r, now) && (
             <Ask
               label="Mark as killed"
               bad
