@@ -53,9 +53,11 @@ var userOperations = map[string]userOperation{
 	"skip-features": {(*school).runWithoutFeatures, 1, 1},
 	"erase-guest":   {(*school).eraseGuest, 2, 0},
 
-	"failing-experiment": {(*school).registerFailingVersion, 1, 0},
-	"experiment":         {(*school).runRegisterOnly, 2, 1},
-	"experiment-release": {(*school).runExperiment, 1, 1},
+	"failing-experiment":      {(*school).registerFailingVersion, 1, 0},
+	"experiment":              {(*school).runRegisterOnly, 2, 1},
+	"experiment-unregistered": {(*school).runUnregistered, 2, 1},
+	"research":                {(*school).research, 2, 1},
+	"experiment-release":      {(*school).runExperiment, 1, 1},
 
 	"promote":        {(*school).promote, 2, 3},
 	"rollback-model": {(*school).rollBackModel, 2, 4},
@@ -85,6 +87,8 @@ var userOperations = map[string]userOperation{
 	"lake-key":        {perform: onLake((*school).editLakeKey)},
 	"lake-fresh":      {perform: onLake((*school).runLakeFresh)},
 	"lake-experiment": {perform: onLake((*school).runLakeExperiment)},
+	"lake-release":    {perform: onLake((*school).releaseLakeExperiment)},
+	"lake-research":   {perform: onLake((*school).researchOnLake)},
 	"lake-retry":      {perform: onLake((*school).retryLakeRun)},
 	"lake-rename":     {perform: onLake((*school).renameLakePipeline)},
 	"lake-race":       {perform: onLake((*school).raceLakeRuns)},

@@ -128,7 +128,11 @@ type storedRecords struct {
 type lakeRun struct {
 	job      string
 	settings lakeSettings
-	isTrial  bool // an experiment that overrides the filter
+	isTrial  bool // a released experiment that overrides the filter
+
+	isReadOnly     bool // an experiment without --release
+	isUnregistered bool
+	ignoresStored  bool // a read-only run with fresh, which also applies to its retries
 }
 
 // lakeLedger is the reference for the lake's pipeline. A rename loses nothing, so all names share one set.
@@ -156,12 +160,12 @@ func (l *lakeLedger) read(run *lakeRun, isFresh, isRetry bool) []lakeRecord {
 	if !run.isTrial || !hasSeries {
 		from = l.set
 	}
-	if isFresh {
+	if isFresh || run.ignoresStored {
 		from.records = nil
 	}
 	after := storedRecords{records: from.records.afterReading(l.files, run.settings), lastRun: run}
 	switch {
-	case isRetry && from.lastRun != run:
+	case run.isReadOnly, isRetry && from.lastRun != run:
 	case run.isTrial:
 		l.series[run.settings] = after
 	default:

@@ -44,7 +44,7 @@ deploy: {replicas: 1, error_rate: 0, p99_ms: 0, calibration: 0}
 // lakeOperations lists the operations of generateLakeSequence. A repeated name is more frequent.
 var lakeOperations = []string{
 	"lake-week", "lake-week", "lake-week", "lake-filter", "lake-filter", "lake-fresh", "lake-key", "lake-experiment", "lake-experiment",
-	"lake-retry", "lake-retry", "lake-rename", "lake-race", "lake-erase", "lake-attempt", "gc", "restart",
+	"lake-retry", "lake-retry", "lake-rename", "lake-race", "lake-erase", "lake-attempt", "lake-release", "lake-research", "gc", "restart",
 }
 
 const lakeSequenceLength = 20
@@ -142,9 +142,15 @@ func (s *school) submitLakeRun(run lakeRun, isFresh bool, overrides string) *lak
 	spec := s.lake.jobFile(run.settings, false)
 	if isFresh {
 		spec += "fresh: true\n"
+	}
+	if isFresh && !run.isReadOnly {
 		s.lake.forgetErasedMoves()
 	}
-	reply, err := s.api.SubmitJob(s.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: overrides, KeepDeployment: true})
+	if run.isUnregistered {
+		spec = releaseSections.ReplaceAllString(spec, "")
+	}
+	q := wire.SubmitRequest{Spec: spec, Overrides: overrides, KeepDeployment: true, Release: overrides != "fresh" && !run.isReadOnly}
+	reply, err := s.api.SubmitJob(s.t.Context(), q)
 	s.must(err)
 	run.job = reply.ID
 	s.lake.runs = append(s.lake.runs, &run)
@@ -183,8 +189,25 @@ func (s *school) runLakeFresh(l *lakeLedger, _ int) error {
 	return nil
 }
 
-// runLakeExperiment overrides the filter, or else only the training. It reads a new file, which a trial must keep to itself.
+// runLakeExperiment runs under the schedule's name, with or without a model and fresh. It reads a new file, which it must not store.
 func (s *school) runLakeExperiment(l *lakeLedger, choice int) error {
+	s.advanceLake(l, choice/12)
+	run := lakeRun{settings: l.settings, isReadOnly: true, isUnregistered: choice%2 == 1, ignoresStored: choice/2%2 == 1}
+	overrides := "train.epochs"
+	if filter := choose(choice/4, "", "student", "item"); filter != "" {
+		run.settings.filter = filter
+		overrides = "data.filter"
+	}
+	return s.checkHarmless(lakeModel, l.settings.pipeline, func() (string, error) {
+		submitted := s.submitLakeRun(run, run.ignoresStored, overrides)
+		s.checkLakeRun(submitted, false, false)
+		return submitted.job, nil
+	})
+}
+
+// releaseLakeExperiment overrides the filter, or else only the training, with --release. It reads a new file, which a trial must keep
+// to itself.
+func (s *school) releaseLakeExperiment(l *lakeLedger, choice int) error {
 	s.advanceLake(l, choice/4)
 	run := lakeRun{settings: l.settings, isTrial: choice%4 < 3}
 	overrides := "train.epochs"
@@ -200,7 +223,7 @@ func (s *school) runLakeExperiment(l *lakeLedger, choice int) error {
 func (s *school) retryLakeRun(l *lakeLedger, choice int) error {
 	run := l.runs[len(l.runs)-1-choice%len(l.runs)]
 	hasFormerName := run.settings.pipeline != l.settings.pipeline
-	if hasFormerName && (run.isTrial || !s.feedsLakeModel(l)) {
+	if hasFormerName && (run.isTrial || run.isReadOnly || !s.feedsLakeModel(l)) {
 		return errNothingToChoose // the run would use the answers of its former name, which the ledger lacks
 	}
 	reply, err := s.api.Retry(s.t.Context(), run.job, wire.RetryRequest{From: "extract"})
@@ -320,7 +343,7 @@ func (s *school) checkLakeRun(run *lakeRun, isFresh, isRetry bool) {
 	hasOtherKey := run.settings.idUnique != l.settings.idUnique
 	for _, f := range l.written {
 		donated := firstRecordOf(f.records, donorPupil)
-		if isUncertain, wasErased := l.uncertain[donated.id]; wasErased && (isUncertain || hasOtherKey || run.isTrial) {
+		if isUncertain, wasErased := l.uncertain[donated.id]; wasErased && (isUncertain || hasOtherKey || run.isTrial || run.isReadOnly) {
 			got = linesExcept(got, []string{donated.describe()})
 			want = linesExcept(want, []string{donated.describe()})
 		}

@@ -10,7 +10,10 @@ import (
 	"cohort/coordinator/wire"
 )
 
-const registerOnlyInvariant = "a register-only job changes neither production nor a history"
+const (
+	registerOnlyInvariant = "a register-only job changes neither production nor a history"
+	harmlessInvariant     = "an experiment changes no history, stored answer, traffic or registry stage"
+)
 
 // submit submits a job that is not a run of a schedule, and checks whether it has become register-only.
 func (s *school) submit(q wire.SubmitRequest, wantsRegisterOnly bool) (job string, err error) {
@@ -41,28 +44,38 @@ func (s *school) runRegisterOnly(c *courseLedger, choice int) error {
 		wire.SubmitRequest{Spec: strings.Replace(unscheduled, "name: ", "name: trial-", 1)},
 		wire.SubmitRequest{Spec: file, Overrides: "data.events,split.train_window,deploy.replicas"},
 	)
-	was := productionOf(before, c.name)
+	return s.checkHarmless(c.name, c.pipeline, func() (string, error) { return s.submit(q, true) })
+}
+
+// checkHarmless submits a job. If nothing else happens until the job has ended, it checks that production is unchanged.
+func (s *school) checkHarmless(model, pipeline string, submit func() (job string, err error)) error {
+	before := s.view()
+	was := productionOf(before, model, pipeline)
 	isIdle := s.hold.heldStage() == "" && s.hurried == 0 && s.unfinishedWork() == nil && was.Incoming == 0
-	job, err := s.submit(q, true)
+	job, err := submit()
 	if err != nil || !isIdle {
 		return err
 	}
 	s.settle()
-	hasOtherRun := slices.ContainsFunc(s.pipelineRuns(c), func(j *wire.Job) bool { return j.ID != job && j.CreateIndex > before.Index() })
-	if diff := gocmp.Diff(was, productionOf(s.view(), c.name)); diff != "" && !hasOtherRun {
-		s.violate(registerOnlyInvariant, "job %s (-before +after):\n%s", job, diff)
+	isOtherRun := func(j *wire.Job) bool { return j.ID != job && j.CreateIndex > before.Index() }
+	hasOtherRun := slices.ContainsFunc(s.view().JobsNamed(nil, pipeline, 0), isOtherRun)
+	if diff := gocmp.Diff(was, productionOf(s.view(), model, pipeline)); diff != "" && !hasOtherRun {
+		s.violate(harmlessInvariant, "job %s (-before +after):\n%s", job, diff)
 	}
 	return nil
 }
 
-// productionState has everything about a model that a register-only job must leave unchanged.
+// productionState has everything about a model and its pipeline that an experiment must leave unchanged.
 type productionState struct {
 	Production, Staging, Incoming, Serving, Replicas int
+	Routes                                           []wire.Route
 	Stopped                                          bool
 	Feed                                             *wire.Feed
+	// Latest has the outputs of the stored answers, the drift baseline and the current feature set, by their series.
+	Latest map[string]map[string]string
 }
 
-func productionOf(v *state.View, model string) (p productionState) {
+func productionOf(v *state.View, model, pipeline string) (p productionState) {
 	if m, ok := v.Model(nil, model); ok {
 		p.Production = m.Production
 		p.Staging = m.Staging
@@ -70,10 +83,17 @@ func productionOf(v *state.View, model string) (p productionState) {
 	if d, ok := v.Deployment(nil, model); ok {
 		p.Incoming = d.Next
 		p.Serving = d.Base()
+		p.Routes = d.Routes
 		p.Replicas = d.Spec.Replicas
 		p.Stopped = d.Stopped
 	}
 	p.Feed, _ = v.Feed(nil, model)
+	p.Latest = map[string]map[string]string{}
+	for _, latest := range v.LatestResults() {
+		if strings.Split(latest.Line, "/")[1] == pipeline {
+			p.Latest[latest.Line] = latest.Outputs
+		}
+	}
 	return p
 }
 
