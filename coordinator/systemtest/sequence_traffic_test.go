@@ -102,7 +102,8 @@ func (s *school) checkTraffic(c *courseLedger) {
 		isRelease := change.To == wire.Production || (change.Percent != nil && *change.Percent == 100)
 		return change.Index > s.before.Index() && change.Version == serving && isRelease
 	}
-	if serving != 0 && serving != productionOf(s.before, c.name, c.pipeline).Serving && !slices.ContainsFunc(now.History(nil, c.name), isRecorded) {
+	servedBefore := productionOf(s.before, c.name, c.pipeline).Serving
+	if serving != 0 && serving != servedBefore && !slices.ContainsFunc(now.History(nil, c.name), isRecorded) {
 		s.violate("a change of the serving version has a history entry", "%s@%d is serving", c.name, serving)
 	}
 }
