@@ -38,6 +38,12 @@ func takesTurn(j *wire.Job, s *wire.Stage) bool {
 	return s.Of != ""
 }
 
+// movesLineBack reports whether a stage's start ends its owner's wait. A pipeline's other stages are short, and would otherwise each
+// wait for a round of other owners' commands.
+func movesLineBack(j *wire.Job, s *wire.Stage) bool {
+	return takesTurn(j, s) || (s.Kind == stagekind.Train && j.Schedule == "")
+}
+
 // A standing decides who goes first: whoever holds less, and then whoever has waited longer.
 type standing struct {
 	held  int    // in percent of a core or a GPU
@@ -52,7 +58,7 @@ func (a standing) compare(b standing) int {
 type share struct {
 	held    int
 	routine int    // the largest task of those stages of schedules' runs that take no turns; together they count as this one
-	started uint64 // the Raft index at which its latest task started
+	started uint64 // the Raft index at which it was last moved back
 }
 
 // standingSince returns the standing of a share whose first job arrived at a Raft index.
@@ -89,6 +95,8 @@ func (t turns) add(j *wire.Job, s *wire.Stage, tasks int, index uint64) {
 		line.routine = max(line.routine, size)
 	} else {
 		line.held += tasks * size
+	}
+	if movesLineBack(j, s) {
 		line.started = max(line.started, index)
 	}
 	t.lines[id] = line

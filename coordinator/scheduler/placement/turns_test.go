@@ -80,6 +80,13 @@ func steps(count, gpu int) []wire.Stage {
 	return chain(stages...)
 }
 
+// pipeline returns a chain of four stages, of which the second trains.
+func pipeline() []wire.Stage {
+	stages := steps(4, 0)
+	stages[1].Kind = stagekind.Train
+	return stages
+}
+
 const scheduled = "a schedule"
 
 type submission struct {
@@ -138,7 +145,20 @@ func TestDecide_LetsOwnersAndJobsTakeTurns(t *testing.T) {
 	}{
 		"owners share one GPU": {4, 1, []submission{{"a", "x", scripts(4, 100)}, {"b", "y", scripts(2, 100)}}, "a b a b a a"},
 		"an owner's jobs count together": {
-			1, 0, []submission{{"a", "x", steps(1, 0)}, {"b", "x", steps(1, 0)}, {"c", "x", steps(1, 0)}, {"d", "y", steps(2, 0)}}, "a d b d c",
+			1, 0, []submission{{"a", "x", scripts(1, 0)}, {"b", "x", scripts(1, 0)}, {"c", "x", scripts(1, 0)}, {"d", "y", scripts(2, 0)}},
+			"a d b d c",
+		},
+		"short stages cost no turn":   {1, 0, []submission{{"a", "x", steps(3, 0)}, {"b", "y", scripts(2, 0)}}, "a a a b b"},
+		"a training run costs a turn": {1, 0, []submission{{"a", "x", pipeline()}, {"b", "y", scripts(3, 0)}}, "a a b a a b b"},
+		"a scheduled training run costs no turn": {
+			1, 0, []submission{{"s", scheduled, pipeline()}, {"b", "y", scripts(2, 0)}}, "s s s s b b",
+		},
+		"a fold costs a turn": {1, 0, []submission{{"a", "x", parts(jobfile.CrossStage, 2)}, {"b", "y", scripts(2, 0)}}, "a b a b"},
+		"a later job's short stages keep no older line waiting": {
+			1, 0, []submission{{"a", "x", steps(2, 0)}, {"b", "y", scripts(1, 0)}, {"c", "x", steps(2, 0)}}, "a a b c c",
+		},
+		"short stages count while they run": {
+			2, 0, []submission{{"a", "x", steps(1, 0)}, {"b", "x", steps(1, 0)}, {"c", "y", scripts(1, 0)}}, "ac b",
 		},
 		"free cores are divided":        {4, 0, []submission{{"a", "x", scripts(6, 0)}, {"b", "y", scripts(3, 0)}}, "aabb aaab a"},
 		"an owner's searches alternate": {1, 0, []submission{{"a", "x", parts("tune", 3)}, {"b", "x", parts("tune", 2)}}, "a b a b a"},
