@@ -257,3 +257,21 @@ func TestExec_KeepsOutputsAfterATimeout(t *testing.T) {
 		t.Errorf("outputs = %v, want out", r.Outputs)
 	}
 }
+
+func TestExec_EndsACommandAtTheWorkersExecTimeout(t *testing.T) {
+	t.Parallel()
+	c := newCluster()
+	cfg := testConfig(t, c)
+	cfg.Exec = []string{"sh"}
+	cfg.ExecTimeout = 100 * time.Millisecond
+	n, err := Start(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer closeNode(t, c, n)
+	c.execTask(t, 0, wire.ExecSettings{Command: []string{"sh", "-c", "sleep 1000"}})
+	c.await(t, "a timeout", func() bool { return len(c.results) == 1 })
+	if got := c.results[0].Error; !strings.Contains(got, "exec_timeout") {
+		t.Errorf("error = %q, want it to name exec_timeout", got)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync/atomic"
+	"time"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -64,6 +65,8 @@ type Env struct {
 	Dir     string   // absolute path of the parent directory for the work directories of exec stages
 	TempDir string   // directory for events that do not fit in memory; empty means the system default
 	Exec    []string // allowlist of the programs that exec stages may run
+	// ExecTimeout limits the commands whose stage has no timeout. 0 means no limit.
+	ExecTimeout time.Duration
 	// Share lends the task the worker's idle cores; see Threads. It may be nil.
 	Share *cores.Share
 	// Memory limits the threads that take scratch memory; see ThreadsWithScratch. It may be nil.

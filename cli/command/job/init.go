@@ -81,6 +81,7 @@ coordinators: [127.0.0.1:7070]
 # log: info              # debug | info | warn | error; SIGHUP reloads this setting
 # log_format: text       # text | json
 # exec: [python3, /opt/etl/*]   # programs that exec stages may run here; default: none
+# exec_timeout: 12h      # time limit of commands whose stage has no timeout; default: none
 # at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir, as on a coordinator
 `
 
