@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"cohort/dataplane/storage/dirzip"
 )
@@ -55,5 +56,31 @@ func TestPack_RefusesAnOversizedDirectory(t *testing.T) {
 	}
 	if _, err := packDir(t.Context(), dir); !errors.Is(err, dirzip.ErrTooLarge) {
 		t.Errorf("an event log: error = %v, want %v", err, dirzip.ErrTooLarge)
+	}
+}
+
+func TestUpload_HashIgnoresPythonsBytecodeCache(t *testing.T) {
+	t.Parallel()
+	hashOf := func(names ...string) string {
+		files := fstest.MapFS{}
+		for _, name := range names {
+			files[name] = &fstest.MapFile{}
+		}
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, files); err != nil {
+			t.Fatal(err)
+		}
+		hash, err := upload(t.Context(), nil, nil, dir, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return hash
+	}
+	sources := hashOf("a.py", "sub/b.py")
+	if got := hashOf("a.py", "sub/b.py", "__pycache__/a.pyc", "sub/__pycache__/b.pyc"); got != sources {
+		t.Errorf("hash with caches = %s, want %s", got, sources)
+	}
+	if got := hashOf("a.py", "sub/b.py", "__init__.py"); got == sources {
+		t.Errorf("hash with __init__.py = %s, want another hash than without it", got)
 	}
 }

@@ -1,12 +1,14 @@
 """Tests of the archives of local directories."""
 
+import os
 import stat
+import sys
 import tempfile
 import unittest
 import zipfile
 from pathlib import Path
 
-from cohort.directories import pack_directory
+from cohort.directories import describe_outside_links, pack_directory
 
 
 class PackDirectoryTest(unittest.TestCase):
@@ -48,3 +50,35 @@ class PackDirectoryTest(unittest.TestCase):
             entry = archive.getinfo("link")
         self.assertTrue(stat.S_ISLNK(entry.external_attr >> 16))
         self.assertEqual(entry.file_size, 0)
+
+    def test_an_input_omits_bytecode_caches(self) -> None:
+        before = self.executable_by_name()
+        for directory in (self.project, self.project / "logs"):
+            (directory / "__pycache__").mkdir()
+            (directory / "__pycache__" / "net.pyc").touch()
+        self.assertEqual(self.executable_by_name(), before)
+
+    @unittest.skipUnless(sys.platform == "linux", "other systems refuse such a name")
+    def test_a_name_keeps_bytes_that_are_not_utf8(self) -> None:
+        (self.project / os.fsdecode(b"old-caf\xe9")).touch()
+        (self.project / "new-café").touch()
+        unmarked = b"old-caf\xe9".decode("cp437")  # zipfile reads a name in this encoding unless it is marked as UTF-8
+        self.assertEqual(list(self.executable_by_name()), ["logs/", "new-café", unmarked, "run.sh"])
+
+    def test_links_that_add_nothing_from_elsewhere_are_not_named(self) -> None:
+        (self.top / "log.csv").touch()
+        targets = {"inside": self.project / "run.sh", "broken": "../x", "device": os.devnull, ".hidden": "../log.csv"}
+        for name, target in targets.items():
+            (self.project / name).symlink_to(target)
+        (self.top / "alias").symlink_to("project")
+        self.assertEqual(describe_outside_links(self.top / "alias"), "")
+
+    def test_outside_links_are_counted_and_the_first_three_are_named(self) -> None:
+        data = self.top.resolve() / "project-data"
+        data.mkdir()
+        (data / "log.csv").touch()
+        (data / "latest").symlink_to("log.csv")
+        for name in ("a", "b", "logs/c", "z"):
+            (self.project / name).symlink_to(data)
+        want = f"follows 4 links out of the directory: a -> {data}, b -> {data}, logs/c -> {data}, ..."
+        self.assertEndsWith(describe_outside_links(self.project), want)

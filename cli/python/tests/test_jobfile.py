@@ -17,7 +17,7 @@ class JobFileTest(unittest.TestCase):
         self.folder = Path(folder.name)
         self.uploaded: list[bytes] = []
 
-    def upload(self, file: BinaryIO) -> str:
+    def upload(self, file: BinaryIO, _warning: str) -> str:
         self.uploaded.append(file.read())
         return f"{len(self.uploaded):064}"
 

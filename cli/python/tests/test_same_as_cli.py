@@ -100,6 +100,24 @@ class SameAsCLITest(unittest.TestCase):
                     for part in notice["text"].split("; "):  # the CLI prints each warning on a line of its own
                         self.assertIn(part, cli_says)
 
+    def test_a_link_out_of_an_input_is_named_before_each_upload(self) -> None:
+        source = self.directory / "src"
+        source.mkdir()
+        (source / "data").symlink_to("../logs")
+        command = {"command": ["true"], "inputs": [{"name": "src", "from": str(source)}]}
+        job = {"name": "linked", "kind": "graph", "stages": [{"name": "fit", "kind": "exec", "exec": command}]}
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            self.client.submit(job)
+            self.client.submit(job, {"name": "again"})
+        issued = [warning for warning in caught if "link" in str(warning.message)]
+        self.assertEqual([warning.filename for warning in issued], [__file__])
+
+        address = self.client._transport.addresses[0]
+        run = [find_binary(), "job", "run", "--detach", "-", "--set", "name=cli", "--addr", address]
+        done = subprocess.run(run, input=yaml.safe_dump(job), capture_output=True, text=True, check=False)
+        self.assertIn(f"warning: {issued[0].message}\n", done.stderr)
+
     def settings_of(self, job: Any) -> object:
         """Return a job's file without defaults, because only the CLI writes them."""
         path = f"/v1/jobs/{job['id']}"
