@@ -52,10 +52,6 @@ func describeDiskError(err error) error {
 	return fmt.Errorf("it cannot write to its data directory: %w", err)
 }
 
-func isOutOfSpace(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-}
-
 // writeTempFile writes and syncs a small file in dir, and leaves nothing behind.
 func writeTempFile(_ context.Context, dir string) error {
 	f, err := os.CreateTemp(dir, "check-")

@@ -102,7 +102,7 @@ func (n *Node) checkMachine(ctx context.Context, ending int) <-chan struct{} {
 	isIdle := wasIdle && n.countNonServiceTasks() <= ending
 	switch {
 	case ctx.Err() != nil:
-	case isOutOfSpace(err):
+	case task.IsOutOfSpace(err):
 		if isIdle {
 			n.setFault(wire.EvidenceCheck, "its disk is full")
 		}
@@ -188,5 +188,5 @@ func mayHaveCaused(work context.Context, t *runningTask, err error) bool {
 	if work.Err() != nil || t.a.Task.Granted.GPUs.First() != wire.NoGPU {
 		return false
 	}
-	return isOutOfSpace(err) || errors.Is(err, syscall.EIO) || !stagekind.Of(t.a.Stage.Kind).FailsExternally
+	return task.IsOutOfSpace(err) || errors.Is(err, syscall.EIO) || !stagekind.Of(t.a.Stage.Kind).FailsExternally
 }

@@ -26,6 +26,7 @@ var (
 	errMissingOutput = errors.New("the command exited with status 0 but did not create this output file")
 	errSpecialOutput = errors.New("the command's output is not a regular file or a directory")
 	errOutsideLink   = errors.New("a link that points outside the command's directory")
+	errNoRoom        = errors.New("the worker has no room for a second copy of the directory")
 )
 
 // outputStore stores the outputs of a command that has ended.
@@ -39,7 +40,7 @@ type outputStore struct {
 }
 
 // storeAll stores the outputs as blobs, and returns their content hashes by name. It stores as much as it can, and returns the
-// first error. That error is a *CommandError if the command has caused it.
+// first error. That error is a *CommandError if the command has caused it, or if an output directory is too large to pack.
 func (o *outputStore) storeAll(ctx context.Context, names []string) (hashes map[string]string, first error) {
 	hashes = map[string]string{}
 	for k, name := range names {
@@ -55,7 +56,8 @@ func (o *outputStore) storeAll(ctx context.Context, names []string) (hashes map[
 			continue
 		}
 		first = cmp.Or(first, fmt.Errorf("output %s: %w", name, err))
-		if _, isCommands := errors.AsType[*CommandError](err); !isCommands { // the task's error may be the command's failure instead
+		_, isCommands := errors.AsType[*CommandError](err)
+		if !isCommands || errors.Is(err, errNoRoom) { // the task's error may be the command's failure instead
 			o.env.Logger.Warn("could not store an output", "output", name, "error", err)
 		}
 	}
@@ -102,7 +104,7 @@ func (o *outputStore) storeDirectory(ctx context.Context, name string) (hash str
 	// The archive is a file in the work directory, because the blob store would copy a stream to the small system directory.
 	archive, err := os.CreateTemp(o.work.dir, ".output-")
 	if err != nil {
-		return "", err
+		return "", explainPackError(err)
 	}
 	defer os.Remove(archive.Name()) //nolint:errcheck // the whole directory is removed later
 	defer archive.Close()           //nolint:errcheck // the content has been read back
@@ -110,7 +112,7 @@ func (o *outputStore) storeDirectory(ctx context.Context, name string) (hash str
 		return cmp.Or(dirzip.MarkOutput(w), dirzip.Write(ctx, w, filepath.Join(o.work.dir, name), entries))
 	})
 	if err != nil {
-		return "", withoutPath(err)
+		return "", explainPackError(err)
 	}
 	if _, err := archive.Seek(0, io.SeekStart); err != nil {
 		return "", err
@@ -130,7 +132,7 @@ func (o *outputStore) listDirectory(name string) (entries []dirzip.Entry, outsid
 		return nil, 0, err
 	}
 	entries, err = dirzip.List(filepath.Join(top, name), func(child string, problem error) (bool, error) {
-		if problem == nil && !leadsInto(top, filepath.Join(top, name, child)) {
+		if problem == nil && !dirzip.LeadsInto(top, filepath.Join(top, name, child)) {
 			problem = errOutsideLink
 			outsideLinks++
 		}
@@ -146,10 +148,14 @@ func (o *outputStore) listDirectory(name string) (entries []dirzip.Entry, outsid
 	return entries, outsideLinks, err
 }
 
-// leadsInto reports whether a file lies below a directory once its links are followed. Unlike os.Root, it accepts absolute links.
-func leadsInto(dir, file string) bool {
-	target, err := filepath.EvalSymlinks(file)
-	return err == nil && strings.HasPrefix(target, dir+string(filepath.Separator))
+// explainPackError returns the error of an archive that could not be written. A lack of room counts as the command's failure, because
+// another attempt would repeat the command's work, only to write the same directory.
+func explainPackError(err error) error {
+	err = withoutPath(err)
+	if task.IsOutOfSpace(err) || errors.Is(err, syscall.EFBIG) {
+		return &CommandError{fmt.Errorf("%w (%w): free disk space, or list its files as separate outputs", errNoRoom, err)}
+	}
+	return err
 }
 
 // withoutPath removes the name of a file from an error; see outputStore.notes.

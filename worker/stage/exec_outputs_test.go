@@ -7,8 +7,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"io/fs"
+	"maps"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"cohort/coordinator/stagekind"
@@ -44,6 +47,58 @@ ln -s "$PWD/run" absolute; ln -s missing broken; ln -s . loop; mkfifo pipe`, "ou
 	const want = "ran\nempty d\nmodel.pt f\nout d\nout/.hidden f\nout/absolute f\nout/copy.pt f\nout/logs d\nout/run f\n"
 	if got != want {
 		t.Errorf("the next stage saw %q, want %q", got, want)
+	}
+}
+
+func TestExec_PassesOnANameThatIsNotUTF8(t *testing.T) {
+	t.Parallel()
+	b := newCommandRunner(t)
+	r, err := b.run(stagekind.Exec, script(`mkdir out; touch out/model "out/$(printf 'caf\351')"`, "out"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := b.inspect(r.Outputs, "ls out"), "caf\xe9\nmodel\n"; got != want {
+		t.Errorf("the next stage saw %q, want %q", got, want)
+	}
+}
+
+func TestExec_KeepsOtherOutputsIfADirectoryDoesNotFitTwice(t *testing.T) {
+	t.Parallel()
+	b := newCommandRunner(t)
+	b.env.Dir = t.TempDir()
+	if err := syscall.Mount("tmpfs", b.env.Dir, "tmpfs", 0, "size=1m"); err != nil {
+		t.Skipf("a small file system cannot be mounted here: %v", err)
+	}
+	t.Cleanup(func() {
+		if err := syscall.Unmount(b.env.Dir, syscall.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+	})
+	s := script("mkdir large small; head -c 700000 /dev/urandom > large/weights; touch first small/last", "first", "large", "small")
+
+	r, err := b.run(stagekind.Exec, s, nil)
+
+	if _, isCommands := errors.AsType[*CommandError](err); !isCommands || !errors.Is(err, errNoRoom) {
+		t.Errorf("error = %v (the command's: %t), want the command's lack of room", err, isCommands)
+	}
+	if got, want := slices.Sorted(maps.Keys(r.Outputs)), []string{"first", "small"}; !slices.Equal(got, want) {
+		t.Errorf("outputs = %q, want %q", got, want)
+	}
+	if got := b.log.String(); !strings.Contains(got, errNoRoom.Error()) {
+		t.Errorf("the worker's log is %q, want the lack of room in it", got)
+	}
+}
+
+func TestExplainPackError_BlamesTheCommandOnlyForALackOfRoom(t *testing.T) {
+	t.Parallel()
+	for errno, want := range map[syscall.Errno]bool{syscall.ENOSPC: true, syscall.EDQUOT: true, syscall.EFBIG: true, syscall.EIO: false} {
+		err := explainPackError(&fs.PathError{Op: "write", Path: "out/ada", Err: errno})
+		if _, got := errors.AsType[*CommandError](err); got != want {
+			t.Errorf("%v is the command's error: %t, want %t", err, got, want)
+		}
+		if !errors.Is(err, errno) {
+			t.Errorf("error = %v, want it to wrap %v", err, errno)
+		}
 	}
 }
 

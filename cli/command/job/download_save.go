@@ -9,7 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
+	"strings"
 	"syscall"
+	"unicode/utf8"
 
 	"cohort/dataplane/storage/dirzip"
 	"cohort/dataplane/storage/durable"
@@ -49,7 +52,7 @@ func saveDirectory(ctx context.Context, archive *zip.Reader, dir string) (isMerg
 		return false, err
 	}
 	err = dirzip.Read(ctx, archive, func(entry dirzip.Entry, _ io.Reader) error {
-		return checkTarget(filepath.Join(dir, entry.Name), entry.Mode.IsDir())
+		return checkTarget(filepath.Join(dir, localName(entry.Name, runtime.GOOS)), entry.Mode.IsDir())
 	})
 	if err != nil {
 		return false, err
@@ -59,7 +62,7 @@ func saveDirectory(ctx context.Context, archive *zip.Reader, dir string) (isMerg
 		return false, err
 	}
 	return statErr == nil, dirzip.Read(ctx, archive, func(entry dirzip.Entry, content io.Reader) error {
-		path := filepath.Join(dir, entry.Name)
+		path := filepath.Join(dir, localName(entry.Name, runtime.GOOS))
 		switch {
 		case entry.Mode.IsDir():
 			return os.MkdirAll(path, 0o750)
@@ -68,6 +71,25 @@ func saveDirectory(ctx context.Context, archive *zip.Reader, dir string) (isMerg
 		}
 		return replaceFile(path, 0o644, content)
 	})
+}
+
+// localName returns the name under which an operating system can store an archive's entry. macOS refuses names that are not UTF-8, so
+// their invalid bytes are percent-encoded there.
+func localName(name, goos string) string {
+	if goos != "darwin" {
+		return name
+	}
+	var local strings.Builder
+	for name != "" {
+		r, size := utf8.DecodeRuneInString(name)
+		if r == utf8.RuneError && size == 1 {
+			fmt.Fprintf(&local, "%%%X", name[0])
+		} else {
+			local.WriteRune(r)
+		}
+		name = name[size:]
+	}
+	return local.String()
 }
 
 // checkTarget returns an error if a file is in the place of a directory, or a directory in the place of a file.

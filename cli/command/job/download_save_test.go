@@ -122,3 +122,13 @@ func TestSaveOutput_KeepsFilesExecutable(t *testing.T) {
 		t.Errorf("mode = %v, want 0755", info.Mode())
 	}
 }
+
+func TestLocalName_EncodesInvalidBytesOnlyOnMacOS(t *testing.T) {
+	t.Parallel()
+	const name = "café\uFFFD/caf\xe9.txt"
+	for goos, want := range map[string]string{"linux": name, "darwin": "café\uFFFD/caf%E9.txt"} {
+		if got := localName(name, goos); got != want {
+			t.Errorf("name on %s = %q, want %q", goos, got, want)
+		}
+	}
+}

@@ -70,7 +70,7 @@ func Read(ctx context.Context, r *zip.Reader, visit func(entry Entry, content io
 	for _, file := range r.File {
 		entry := Entry{Name: strings.TrimSuffix(file.Name, "/"), Mode: file.Mode()}
 		entry.IsBrokenLink = entry.Mode.Type() == fs.ModeSymlink && file.UncompressedSize64 == 0
-		if !fs.ValidPath(entry.Name) || !filepath.IsLocal(entry.Name) {
+		if !isSafeName(entry.Name) {
 			if entry.Mode.IsDir() { // some programs write an entry for "/"
 				continue
 			}
@@ -85,4 +85,10 @@ func Read(ctx context.Context, r *zip.Reader, visit func(entry Entry, content io
 		}
 	}
 	return nil
+}
+
+// isSafeName reports whether a name is a clean path inside the directory. Unlike fs.ValidPath, it accepts bytes that are not UTF-8,
+// as Linux does.
+func isSafeName(name string) bool {
+	return fs.ValidPath(strings.ToValidUTF8(name, "?")) && filepath.IsLocal(name)
 }

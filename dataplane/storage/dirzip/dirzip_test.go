@@ -99,10 +99,31 @@ func TestList_ReportsLinksThatCannotBeFollowed(t *testing.T) {
 
 func TestRead_RejectsNamesOutsideTheDirectory(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"../a", "/a", "a/../../b"} {
+	for _, name := range []string{"../a", "/a", "a/../../b", "\xe9/../../b"} {
 		archive := &zip.Reader{File: []*zip.File{{FileHeader: zip.FileHeader{Name: name}}}}
 		if err := dirzip.Read(t.Context(), archive, nil); !errors.Is(err, dirzip.ErrUnsafeName) {
 			t.Errorf("%s: error = %v, want %v", name, err, dirzip.ErrUnsafeName)
 		}
+	}
+}
+
+func TestRead_AcceptsANameThatIsNotUTF8(t *testing.T) {
+	t.Parallel()
+	const name = "r\xe9sum\xe9s/caf\xe9.txt"
+	var packed bytes.Buffer
+	w := zip.NewWriter(&packed)
+	_, err := w.Create(name)
+	must(t, err, w.Close())
+	archive, err := zip.NewReader(bytes.NewReader(packed.Bytes()), int64(packed.Len()))
+	must(t, err)
+
+	var got string
+	must(t, dirzip.Read(t.Context(), archive, func(entry dirzip.Entry, _ io.Reader) error {
+		got = entry.Name
+		return nil
+	}))
+
+	if got != name {
+		t.Errorf("name = %q, want %q", got, name)
 	}
 }
