@@ -167,3 +167,17 @@ func forbidRetries(t *testing.T, coordinator string) string {
 	t.Cleanup(server.Close)
 	return server.URL
 }
+
+func TestWorker_AppliesExecTimeoutFromItsFile(t *testing.T) {
+	t.Parallel()
+	dir, addr := t.TempDir(), porttest.Address(t)
+	coordinator := fmt.Sprintf("{id: c1, data_dir: %s/c1, http: %q, raft: %q, gossip: %q, stream: %q}",
+		dir, addr, porttest.Address(t), porttest.Address(t), porttest.Address(t))
+	background(t, "coordinator", "--config", write(t, "c.yaml", coordinator))
+	worker := fmt.Sprintf("{id: w1, data_dir: %s/w1, coordinators: [%q], exec: [sleep], exec_timeout: 100ms}", dir, addr)
+	background(t, "worker", "--config", write(t, "w.yaml", worker))
+	poll.Until(t, "the worker", func() bool { return cohort(t, "", nil, "node", "list", "-q", "--addr", addr).out == "w1\n" })
+
+	const job = "{name: hangs, kind: graph, stages: [{name: s, kind: exec, exec: {command: [sleep, '1000']}}]}"
+	cohort(t, job, nil, "job", "run", "-", "--addr", addr).expect(t, 8, "100ms, the worker's exec_timeout")
+}
