@@ -67,7 +67,7 @@ class PackDirectoryTest(unittest.TestCase):
 
     def test_links_that_add_nothing_from_elsewhere_are_not_named(self) -> None:
         (self.top / "log.csv").touch()
-        targets = {"inside": self.project / "run.sh", "broken": "../x", "device": os.devnull, ".hidden": "../log.csv"}
+        targets = {"inside": "run.sh", "broken": "../x", "device": os.devnull, ".hidden": "../log.csv"}
         for name, target in targets.items():
             (self.project / name).symlink_to(target)
         (self.top / "alias").symlink_to("project")

@@ -63,7 +63,7 @@ def _outside_links(directory: Path, top: Path) -> Iterator[Path]:
 
 
 class _Entry(zipfile.ZipInfo):
-    """An entry whose name keeps its bytes even if they are not UTF-8. zipfile has no public way to write such a name."""
+    """An entry whose name keeps its bytes even if they are not UTF-8. zipfile has no public way to do this."""
 
     def _encodeFilenameFlags(self) -> tuple[bytes, int]:  # noqa: N802 - overrides a method of ZipInfo
         try:
