@@ -145,7 +145,8 @@ func TestDecide_LetsOwnersAndJobsTakeTurns(t *testing.T) {
 	}{
 		"owners share one GPU": {4, 1, []submission{{"a", "x", scripts(4, 100)}, {"b", "y", scripts(2, 100)}}, "a b a b a a"},
 		"an owner's jobs count together": {
-			1, 0, []submission{{"a", "x", scripts(1, 0)}, {"b", "x", scripts(1, 0)}, {"c", "x", scripts(1, 0)}, {"d", "y", scripts(2, 0)}},
+			1, 0,
+			[]submission{{"a", "x", scripts(1, 0)}, {"b", "x", scripts(1, 0)}, {"c", "x", scripts(1, 0)}, {"d", "y", scripts(2, 0)}},
 			"a d b d c",
 		},
 		"short stages cost no turn":   {1, 0, []submission{{"a", "x", steps(3, 0)}, {"b", "y", scripts(2, 0)}}, "a a a b b"},
