@@ -20,9 +20,10 @@ func TestUpgradeCommands_ShowWhatBlocksTheUpgrade(t *testing.T) {
 	old := wire.Coordinator{ID: "c2", Voter: true, Alive: true, Level: previous}
 	gone := wire.Coordinator{ID: "c2", Voter: true}
 	joining := wire.Coordinator{ID: "c3", Alive: true, Level: previous}
+	const beforeNewStages = featurelevel.EarlyStopping - 1 // a worker blocks only a level that changes a kind of stage
 	oldStages := stagekind.Versions()
 	for kind := range oldStages {
-		oldStages[kind] = []int{stagekind.VersionAt(kind, previous)}
+		oldStages[kind] = []int{stagekind.VersionAt(kind, beforeNewStages)}
 	}
 	workers := []wire.NodeView{
 		{Node: wire.Node{ID: "w1", Stages: stagekind.Versions()}},
@@ -47,7 +48,8 @@ func TestUpgradeCommands_ShowWhatBlocksTheUpgrade(t *testing.T) {
 			want: "coordinator c2, which is unreachable: start it, or remove it permanently",
 		},
 		"old worker": {
-			command: "status", level: previous, workers: workers, want: "has tasks that worker w2 cannot run: upgrade or stop the worker",
+			command: "status", level: beforeNewStages, workers: workers,
+			want: "has tasks that worker w2 cannot run: upgrade or stop the worker",
 		},
 		"not blocked": {
 			command: "status", level: previous, others: []wire.Coordinator{c2, joining}, want: "is possible until 2026-12-18 04:30Z",
@@ -79,7 +81,7 @@ func TestUpgradeCommands_ShowWhatBlocksTheUpgrade(t *testing.T) {
 				t.Errorf("the leader was asked to finish = %t, want %t", got, wantAsked)
 			}
 			messages := cohort(t, "", nil, "node", "coordinators", "--addr", url).err
-			wantReminder := c.level < next
+			wantReminder := c.level == previous // an older level is migrated without a command
 			if got := strings.Contains(messages, "cohort operator upgrade finish"); got != wantReminder {
 				t.Errorf("node coordinators printed %q, want a reminder = %t", messages, wantReminder)
 			}
