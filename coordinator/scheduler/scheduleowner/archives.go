@@ -7,6 +7,7 @@ import (
 	"context"
 	"io"
 	"maps"
+	"slices"
 	"strings"
 
 	"cohort/dataplane/lake"
@@ -56,7 +57,8 @@ func listArchive(ctx context.Context, uploads lake.Blobs, setting any) map[strin
 	}
 	files := map[string]fileSum{}
 	for _, f := range archive.File {
-		if f.Mode().IsRegular() {
+		isBytecode := slices.Contains(strings.Split(f.Name, "/"), "__pycache__") // stored schedules may have it, but clients omit it
+		if f.Mode().IsRegular() && !isBytecode {
 			files[f.Name] = fileSum{size: f.UncompressedSize64, crc: f.CRC32}
 		}
 	}

@@ -42,12 +42,12 @@ func Choose(ctx context.Context, uploads lake.Blobs, stored *wire.Schedule, edit
 }
 
 // CheckRun returns a conflict if a job would run as a schedule's file, but is an edit that Choose would refuse. It ignores the keys
-// that a single run of that file may override.
+// that a single run of that file may override, and the schedule section, which does not affect such a run's data.
 func CheckRun(ctx context.Context, uploads lake.Blobs, stored *wire.Schedule, edit Edit) error {
 	if stored.Owner == "" || stored.Owner == edit.User || edit.Release {
 		return nil
 	}
-	changes, err := compareFiles(ctx, uploads, stored.Spec, edit.Text, "fresh", "source.accept_gap")
+	changes, err := compareFiles(ctx, uploads, stored.Spec, edit.Text, "fresh", "source.accept_gap", "schedule")
 	if err != nil {
 		return fmt.Errorf("compare the job file with schedule %s: %w", stored.Name, err)
 	}

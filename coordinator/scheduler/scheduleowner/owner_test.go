@@ -95,11 +95,16 @@ func TestChoose_ComparesSettingsAndHidesSecrets(t *testing.T) {
 	}
 }
 
-// packFile returns a zip archive of one file.
-func packFile(t *testing.T, method uint16, content string) []byte {
+// packFile returns a zip archive of one file, and of empty files with the other names.
+func packFile(t *testing.T, method uint16, content string, others ...string) []byte {
 	t.Helper()
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
+	for _, name := range others {
+		if _, err := archive.Create(name); err != nil {
+			t.Fatal(err)
+		}
+	}
 	file, err := archive.CreateHeader(&zip.FileHeader{Name: "fit.py", Method: method})
 	if err != nil {
 		t.Fatal(err)
@@ -130,6 +135,8 @@ func TestChoose_ComparesUploadsByTheirFiles(t *testing.T) {
 	for name, c := range map[string]struct{ stored, submitted, want string }{
 		"packed again":        {script, fileWith(packFile(t, zip.Store, "one")), ""},
 		"large, packed again": {fileWith(packFile(t, zip.Deflate, large)), fileWith(packFile(t, zip.Store, large)), ""},
+		"stored bytecode":     {fileWith(packFile(t, zip.Store, "one", "lib/__pycache__/fit.pyc")), script, ""},
+		"removed file":        {fileWith(packFile(t, zip.Store, "one", "lib/fit.py")), script, differs},
 		"edited archive":      {script, fileWith(packFile(t, zip.Deflate, "two")), differs},
 		"edited file":         {fileWith([]byte("one")), fileWith([]byte("two")), differs},
 		"deleted upload":      {fmt.Sprintf(format, strings.Repeat("a", 64)), script, differs},
@@ -159,6 +166,7 @@ func TestCheckRun_RefusesOnlyAColleaguesEdit(t *testing.T) {
 		"fresh":                  {weekly, "ana", edit{User: "ben", Text: weekly + fresh}, false},
 		"accepted gap":           {weekly, "ana", edit{User: "ben", Text: gap}, false},
 		"stored file is fresh":   {weekly + fresh, "ana", edit{User: "ben", Text: gap}, false},
+		"another time":           {weekly, "ana", edit{User: "ben", Text: strings.Replace(gap, "@weekly", "@daily", 1)}, false},
 		"fresh edit":             {weekly, "ana", edit{User: "ben", Text: edited + fresh}, true},
 		"edit that accepts gaps": {edited, "ana", edit{User: "ben", Text: gap}, true},
 		"released edit":          {weekly, "ana", edit{User: "ben", Text: edited + fresh, Release: true}, false},

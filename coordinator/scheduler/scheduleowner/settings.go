@@ -20,7 +20,8 @@ const (
 	maxShownLength  = 80 // bytes of a value
 )
 
-// compareFiles describes each setting in which a submitted job file differs from a stored one, in the order of the keys.
+// compareFiles describes each setting in which a submitted job file differs from a stored one, in the order of the keys. It
+// skips the ignored keys and sections.
 func compareFiles(ctx context.Context, uploads lake.Blobs, stored, submitted string, ignored ...string) (changes []string, err error) {
 	after, err := readSettings(submitted)
 	if err != nil {
@@ -34,7 +35,9 @@ func compareFiles(ctx context.Context, uploads lake.Blobs, stored, submitted str
 	maps.Copy(all, after)
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		a, b := before[key], after[key]
-		if !slices.Contains(ignored, key) && !reflect.DeepEqual(a, b) && !holdSameFiles(ctx, uploads, a, b) {
+		section, _, _ := strings.Cut(key, ".")
+		isIgnored := slices.Contains(ignored, key) || slices.Contains(ignored, section)
+		if !isIgnored && !reflect.DeepEqual(a, b) && !holdSameFiles(ctx, uploads, a, b) {
 			changes = append(changes, describeChange(key, a, b))
 		}
 	}
