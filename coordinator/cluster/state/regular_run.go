@@ -11,13 +11,16 @@ import (
 
 const acceptGapKey = "source.accept_gap"
 
+// IsRegularOverride reports whether a run that overrides a key is still a regular run.
+func IsRegularOverride(key string) bool { return key == "fresh" || key == acceptGapKey }
+
 // RoleOf returns the role of a job that is being submitted. spec is its parsed file.
 func (v *View) RoleOf(q *wire.SubmitRequest, spec *jobfile.Spec) wire.RunRole {
 	if v.Level() < featurelevel.CurrentDatasets {
 		return ""
 	}
 	keys := strings.Split(q.Overrides, ",")
-	isExperiment := slices.ContainsFunc(keys, func(key string) bool { return key != "fresh" && key != acceptGapKey })
+	isExperiment := slices.ContainsFunc(keys, func(key string) bool { return !IsRegularOverride(key) })
 	if q.Overrides == "" { // older clients do not list their overrides
 		stored, isScheduled := v.Schedule(nil, spec.Name)
 		variesSchedule := isScheduled && spec.Schedule.Cron != "" && stored.Spec != q.Spec

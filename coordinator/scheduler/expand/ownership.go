@@ -54,7 +54,8 @@ func LimitToRegistration(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spe
 	}
 	owners := SchedulesOf(v, m.Name)
 	namesake := indexOfName(owners, spec.Name)
-	if len(owners) == 0 || (namesake >= 0 && IsScheduleFile(spec, c.Job.Role)) {
+	isScheduleFile := namesake >= 0 && spec.Schedule.Cron != "" && c.Job.Role == wire.RegularRun
+	if len(owners) == 0 || isScheduleFile {
 		return "", nil
 	}
 

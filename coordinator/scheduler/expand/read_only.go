@@ -2,6 +2,7 @@ package expand
 
 import (
 	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -12,9 +13,14 @@ import (
 
 // This file decides whether a submitted job may change the data of the schedule that has its name. Apply enforces wire.Job.ReadOnly.
 
-// IsScheduleFile reports whether a submitted job runs as the file of the schedule that has its name.
-func IsScheduleFile(spec *jobfile.Spec, role wire.RunRole) bool {
-	return spec.Schedule.Cron != "" && role == wire.RegularRun
+// IsScheduleFile reports whether a submitted job has the file of the schedule that has its name. Clients store overrides of the name
+// and of the schedule section in the schedule, so these belong to its file, as when one template serves several schedules.
+func IsScheduleFile(q *wire.SubmitRequest, spec *jobfile.Spec, role wire.RunRole) bool {
+	variesRun := slices.ContainsFunc(strings.Split(q.Overrides, ","), func(key string) bool {
+		section, _, _ := strings.Cut(key, ".")
+		return section != "name" && section != "schedule" && !state.IsRegularOverride(key)
+	})
+	return spec.Schedule.Cron != "" && (role == wire.RegularRun || !variesRun)
 }
 
 // LimitToReading makes a submitted job a one-off run that stores nothing, if a schedule has its name and has data already.
@@ -22,7 +28,7 @@ func IsScheduleFile(spec *jobfile.Spec, role wire.RunRole) bool {
 func LimitToReading(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spec, c *wire.SubmitJob) {
 	extract := slices.IndexFunc(c.Stages, func(s wire.Stage) bool { return s.Kind == stagekind.Extract })
 	readsData := extract >= 0 && q.Extends == "" // an extended study takes its dataset from another job
-	if !readsData || q.Release || IsScheduleFile(spec, c.Job.Role) || !hasScheduledData(v, spec) {
+	if !readsData || q.Release || IsScheduleFile(q, spec, c.Job.Role) || !hasScheduledData(v, spec) {
 		return
 	}
 

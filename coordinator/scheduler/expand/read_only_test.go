@@ -40,6 +40,7 @@ func TestLimitToReading_SparesOnlyTheSchedulesFileReleasesAndFirstLoads(t *testi
 	regular := outcome{RegularData: true, Regular: true}
 	stores := outcome{RegularData: true}
 	readOnly := outcome{ReadOnly: true}
+	overriding := func(keys string) wire.SubmitRequest { return wire.SubmitRequest{Overrides: keys} }
 	for name, c := range map[string]struct {
 		loaded, file            string
 		request                 wire.SubmitRequest
@@ -49,6 +50,9 @@ func TestLimitToReading_SparesOnlyTheSchedulesFileReleasesAndFirstLoads(t *testi
 	}{
 		"the schedule's file":   {loaded: lakeNightly, file: lakeNightly + yearly, isRegular: true, want: regular},
 		"an override":           {loaded: lakeNightly, file: lakeNightly + yearly, want: readOnly},
+		"a template":            {loaded: lakeNightly, file: lakeNightly + yearly, request: overriding("name,schedule.cron,fresh"), want: stores},
+		"a template's variant":  {loaded: lakeNightly, file: lakeNightly + yearly, request: overriding("name,train.seed"), want: readOnly},
+		"a removed schedule":    {loaded: lakeNightly, file: lakeNightly, request: overriding("schedule"), want: readOnly},
 		"without the schedule":  {loaded: lakeNightly, file: lakeNightly, isRegular: true, want: readOnly},
 		"a release":             {loaded: lakeNightly, file: lakeNightly, request: wire.SubmitRequest{Release: true}, want: stores},
 		"an extended study":     {loaded: lakeNightly, file: lakeNightly, request: wire.SubmitRequest{Extends: "first"}, want: stores},
