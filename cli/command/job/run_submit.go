@@ -50,7 +50,7 @@ func (p *program) submitOnce(c *cli.Context, api *client.Client, f submit.JobTex
 		return "", err
 	}
 	r, err := submit.Send(c.Context, p.Session, api, singleRunRequest(c, f, text))
-	if err != nil || r.OwningSchedule != "" {
+	if err != nil || r.RegisterOnly || r.OwningSchedule != "" {
 		return r.ID, err
 	}
 	if len(f.Set) == 0 {

@@ -40,6 +40,9 @@ func TestResearcher_SubmitsOnlyRegisterOnlyJobs(t *testing.T) {
 	if diff := cmp.Diff(want, b.permissionsOf(wire.SubmitRequest{Spec: ownedFile})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+	if reply, err := b.api.Submit(t.Context(), ownedFile); err != nil || !reply.RegisterOnly {
+		t.Errorf("reply = %+v, %v; want a register-only job", reply, err)
+	}
 	if _, err := b.api.SubmitJob(t.Context(), wire.SubmitRequest{Spec: ownedFile, Release: true}); code(err) != wire.CodeDenied {
 		t.Errorf("release: error = %v, want %s", err, wire.CodeDenied)
 	}

@@ -35,7 +35,10 @@ func (t *tx) checkRegisterOnly(model string, version int, job string) *wire.Erro
 
 // AdviseOnRelease names the commands that release a register-only job's version, which has passed its gates.
 func (v *View) AdviseOnRelease(version *wire.ModelVersion, job string) string {
-	const lead = "the job is register-only; to release the version, "
+	lead := "the job is register-only; to release the version, "
+	if j, ok := v.Job(nil, job); ok && j.ByResearcher {
+		lead += "an operator must "
+	}
 	command := fmt.Sprintf(`"cohort model promote %s@%d"`, version.Model, version.Version)
 	incoming := 0
 	if d, ok := v.Deployment(nil, version.Model); ok && d.Status != wire.Ended {

@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"strings"
 	"testing"
 
 	"cohort/coordinator/cluster/explain"
@@ -72,6 +73,15 @@ func TestResearchersVersion_IsNotSuggestedForARelease(t *testing.T) {
 	}
 	if items := explain.Attention(v, nil, l.now); len(items) != 1 || items[0].Version != 1 {
 		t.Errorf("the overview lists %+v, want only version 1", items)
+	}
+}
+
+func TestAdviseOnRelease_RefersAResearcherToAnOperator(t *testing.T) {
+	l := registryAt(t, wire.FeatureLevel)
+	number := l.researchVersion("trial", "w1")
+	version, _ := l.s.Read().Version(nil, rasch, number)
+	if got := l.s.Read().AdviseOnRelease(version, "trial"); !strings.Contains(got, "an operator must run") {
+		t.Errorf("advice = %q, want it to name an operator", got)
 	}
 }
 

@@ -24,6 +24,10 @@ func CheckResearchersJob(v *state.View, q *wire.SubmitRequest, spec *jobfile.Spe
 	case spec.Priority > 0:
 		return deny("a researcher's job cannot have a priority above 0: set priority to 0")
 	}
+	// "cohort model score" gives all jobs of a model one name. Without a source, such a job shares nothing with the others.
+	if _, isScheduled := v.Schedule(nil, spec.Name); !isScheduled && spec.Kind == "score" && spec.Source.Kind == "" {
+		return nil
+	}
 	return CheckResearchersName(v, spec.Name)
 }
 

@@ -61,6 +61,22 @@ func TestCheckResearchersJob_RefusesWhatCouldAffectProduction(t *testing.T) {
 	}
 }
 
+func TestCheckResearchersJob_LetsTheScoringOfAFileShareAName(t *testing.T) {
+	const (
+		scoring  = "name: score-m\nkind: score\nscore: {model: m}\n"
+		attempts = "source: {kind: attempts}"
+	)
+	c := schedulertest.NewCluster(t)
+	s := mustExpand(t, scoring+attempts, expand.Run{})
+	c.Must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "score-m-1", Name: "score-m", Kind: "score", Spec: s.Text}, Stages: s.Stages})
+	for keys, wantsRefusal := range map[string]bool{"data: {events: log.csv}": false, attempts: true} {
+		own := mustExpand(t, scoring+keys, expand.Run{})
+		if err := expand.CheckResearchersJob(c.Store.Read(), &wire.SubmitRequest{}, &own.Spec); (err != nil) != wantsRefusal {
+			t.Errorf("%s: error = %v, want a refusal: %t", keys, err, wantsRefusal)
+		}
+	}
+}
+
 func TestCheckSharedLog_IgnoresAResearchersUnfinishedJob(t *testing.T) {
 	const deploys = "deploy: {replicas: 1}\n"
 	for _, byResearcher := range []bool{false, true} {
