@@ -16,7 +16,6 @@ import (
 
 	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/storage/dirzip"
 	"cohort/dataplane/table/pack"
 	"cohort/worker/task"
@@ -31,9 +30,8 @@ var (
 
 // outputStore stores the outputs of a command that has ended.
 type outputStore struct {
-	work  *workDir
-	env   task.Env
-	level int // the cluster's feature level
+	work *workDir
+	env  task.Env
 	// notes receives the names of omitted files. A script may name files after students, so these names must not appear in errors
 	// or in the worker's log.
 	notes io.Writer
@@ -94,9 +92,6 @@ func (o *outputStore) put(ctx context.Context, content io.Reader) (hash string, 
 }
 
 func (o *outputStore) storeDirectory(ctx context.Context, name string) (hash string, err error) {
-	if o.level < featurelevel.KeptOutputs { // a worker of the previous release would pass on the archive as a file
-		return "", task.Inputf("a directory as an output requires a finished cluster upgrade; run cohort operator upgrade finish")
-	}
 	entries, outsideLinks, err := o.listDirectory(name)
 	if err != nil {
 		return "", withoutPath(err)

@@ -16,7 +16,6 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/worker/supervise"
 )
@@ -117,14 +116,6 @@ func TestExec_StoresNothingFromOutsideItsDirectory(t *testing.T) {
 	}
 	if got := b.inspect(r.Outputs, "ls out"); got != "kept\n" {
 		t.Errorf("the directory has %q, want only kept", got)
-	}
-}
-
-func TestExec_RefusesAnOutputDirectoryDuringAnUpgrade(t *testing.T) {
-	t.Parallel()
-	_, err := newCommandRunner(t).runAt(featurelevel.KeptOutputs-1, stagekind.Exec, script("mkdir out", "out"), nil)
-	if err == nil || !strings.Contains(err.Error(), "upgrade finish") {
-		t.Errorf("error = %v, want the advice to finish the upgrade", err)
 	}
 }
 
