@@ -6,11 +6,13 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/poll"
 )
 
 func TestOutdatedLevel_AcceptsOnlyTheMigration(t *testing.T) {
-	n := alone(t, t.TempDir(), state.New())
-	defer n.Close() //nolint:errcheck // the directory is temporary
+	dir := t.TempDir()
+	n := alone(t, dir, state.New())
+	defer func() { _ = n.Close() }() // the directory is temporary
 	propose := func(number wire.Number, body any) error {
 		env, err := state.Envelope(number, body, "test", "")
 		if err == nil {
@@ -23,6 +25,13 @@ func TestOutdatedLevel_AcceptsOnlyTheMigration(t *testing.T) {
 			t.Fatalf("raise the level to %d: %v", level, err)
 		}
 		isMigrated := level == featurelevel.Newest
+		if !isMigrated { // a new node may already have caught up, so open the old data as an upgraded node does
+			if err := n.Close(); err != nil {
+				t.Fatal(err)
+			}
+			n = alone(t, dir, state.New())
+			poll.Until(t, "the log is replayed", func() bool { return n.state.Read().Level() == level })
+		}
 		err := propose(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w1", Session: "s"}})
 		if got := err == nil; got != isMigrated {
 			t.Errorf("error of a command at level %d = %v, want it accepted: %t", level, err, isMigrated)
