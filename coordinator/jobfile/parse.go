@@ -63,6 +63,7 @@ func (d *decoder) decodeSpec(root *yaml.Node) Spec {
 	setModelDefaults(root, &spec)
 	d.decode(root, &spec)
 	spec.Open = findOpenKeys(root, spec)
+	spec.DropsHistory = setsKeepHistory(root) && !spec.KeepHistory
 	fillColumns(root, &spec)
 	setEmptyIsWrong(root, &spec.Data.Columns.Correct)
 	if fieldAt(root, "data", "preset") != nil && fieldAt(root, "data", "lookup", "file") == nil {
@@ -92,7 +93,15 @@ func (s Spec) Text() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("write job file: %w", err)
 	}
+	if s.DropsHistory && !s.KeepHistory {
+		text = append(text, "keep_history: false\n"...)
+	}
 	return string(text), nil
+}
+
+func setsKeepHistory(root *yaml.Node) bool {
+	value := fieldAt(root, "keep_history")
+	return value != nil && value.ShortTag() != "!!null"
 }
 
 // Stored reports whether a file name in a specification refers to data in the cluster ("sha256:HASH" or "dataset:ID")

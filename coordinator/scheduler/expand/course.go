@@ -24,14 +24,30 @@ func withModelCourse(spec jobfile.Spec, run Run) jobfile.Spec {
 		return spec
 	}
 	var course wire.CourseSettings
+	dropsHistory := spec.DropsHistory
 	if owners := SchedulesOf(run.State, model); len(owners) > 0 {
-		course = courseSettings(owners[max(indexOfName(owners, spec.Name), 0)])
+		owner := owners[max(indexOfName(owners, spec.Name), 0)]
+		course = courseSettings(owner)
+		dropsHistory = dropsHistory || owner.DropsHistory
 	} else if version, ok := run.State.ServingVersion(model); ok {
 		course = version.CourseSettings
 	}
 	if course.Course != "" {
 		spec.Course = course.Course
-		spec.KeepHistory = course.KeepHistory
+		spec.KeepHistory = course.KeepHistory && !dropsHistory
+		spec.DropsHistory = dropsHistory
+	}
+	return spec
+}
+
+// withModelHistory lets a job with a course keep the attempts that its model's serving version reads outside that course.
+func withModelHistory(spec jobfile.Spec, run Run) jobfile.Spec {
+	if run.State == nil || run.Reproduces || spec.Course == "" || spec.DropsHistory {
+		return spec
+	}
+	serving, ok := run.State.ServingVersion(spec.Register.Model)
+	if ok && (serving.Course == "" || (serving.Course == spec.Course && serving.KeepHistory)) {
+		spec.KeepHistory = true
 	}
 	return spec
 }

@@ -147,3 +147,43 @@ func TestSubmit_KeepsTheCourseOfTheModel(t *testing.T) {
 		})
 	}
 }
+
+func TestSubmit_KeepsTheHistoryOfTheServingVersion(t *testing.T) {
+	const (
+		latin = "course: latin\n"
+		empty = "keep_history: false\n"
+	)
+	for name, c := range map[string]struct {
+		serving        wire.CourseSettings
+		schedule, keys string
+		reproduces     bool
+		want           bool
+	}{
+		"a first course":            {keys: latin, want: true},
+		"a kept history":            {serving: wire.CourseSettings{Course: "latin", KeepHistory: true}, keys: latin, want: true},
+		"a course that began empty": {serving: wire.CourseSettings{Course: "latin"}, keys: latin},
+		"another course":            {serving: wire.CourseSettings{Course: "greek", KeepHistory: true}, keys: latin},
+		"an explicit false":         {keys: latin + empty},
+		"a reproduction":            {keys: latin, reproduces: true},
+		"the schedule's course":     {schedule: yearly + latin, want: true},
+		"the schedule's false":      {schedule: yearly + latin + empty},
+		"its own false":             {schedule: yearly + latin + "keep_history: true\n", keys: empty},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := schedulertest.NewTraffic(t, 0)
+			h.Course = c.serving
+			h.Version(1)
+			h.Must(wire.CmdPromote, wire.Promote{Model: schedulertest.Rasch, Version: 1, Stage: wire.Production})
+			if c.schedule != "" {
+				storeSchedule(t, h.Cluster, modelFile(schedulertest.Rasch, c.schedule))
+			}
+			text := mustExpand(t, modelFile(schedulertest.Rasch, c.keys), expand.Run{}).Text // as a client rewrites it
+			for _, submission := range []string{"the job file", "its stored file"} {
+				text = mustExpand(t, text, expand.Run{State: h.Store.Read(), Reproduces: c.reproduces}).Text
+				if got := strings.Contains(text, "keep_history: true"); got != c.want {
+					t.Errorf("%s keeps the history: %t, want %t", submission, got, c.want)
+				}
+			}
+		})
+	}
+}
