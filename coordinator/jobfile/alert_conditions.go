@@ -36,7 +36,7 @@ const (
 	// Check `cohort job status JOB`. Wait for the run, or stop it with `cohort job stop JOB`.
 	WhenLate = "schedule-late"
 	// WhenSkipped fires when a schedule has skipped or missed two runs in a row, or has stopped them because of `overlap: stop`.
-	// It also fires while a rollout that has held back two runs' versions is in progress.
+	// It also fires while a rollout that has held back two runs' versions is in progress, or while a rollback blocks the schedule's settings.
 	// It does not fire for a paused schedule, or for runs that skip their training because they have too few new answers.
 	//
 	// Read the reasons in `cohort schedule show NAME`, fix the cause, and run `cohort schedule trigger NAME`.

@@ -9,5 +9,6 @@ func (s Spec) WithoutOperatingKeys() Spec {
 	s.Schedule = ScheduleSpec{}
 	s.Deploy = DeploySpec{}
 	s.Register.Keep = 0
+	s.DropsHistory = false // it has chosen KeepHistory already
 	return s
 }

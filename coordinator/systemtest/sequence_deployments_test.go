@@ -44,7 +44,10 @@ func (s *school) startRollout(c *courseLedger, version int, spec jobfile.DeployS
 }
 
 func (s *school) rollBackDeployment(c *courseLedger, choice int) error {
-	_, err := s.chooseUser(choice).RollBackDeployment(s.t.Context(), c.name, wire.TrafficRequest{})
+	send := func() (wire.Outcome, error) {
+		return s.chooseUser(choice).RollBackDeployment(s.t.Context(), c.name, wire.TrafficRequest{})
+	}
+	err := s.sendRelease(c, send, func(r releaseRequest) { s.checkCancellation(r, false) })
 	s.checkRollback(c, err)
 	c.settings = s.deploymentSettings(c)
 	return err

@@ -67,6 +67,7 @@ var userOperations = map[string]userOperation{
 	"mlflow-edit":    {(*school).editThroughMLflow, 2, 1},
 
 	"deploy":   {(*school).deploy, 4, 3},
+	"redeploy": {(*school).deployUnnamed, 2, 1},
 	"canary":   {(*school).deployCanary, 2, 2},
 	"split":    {(*school).splitTraffic, 3, 2},
 	"scale":    {(*school).scale, 3, 3},

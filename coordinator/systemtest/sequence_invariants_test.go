@@ -23,6 +23,7 @@ func (s *school) checkInvariants(c *courseLedger, choice int) {
 		s.checkRegisterOnlyJobs(s.courses[name])
 		s.checkLaterRunsWin(s.courses[name])
 		s.checkTraffic(s.courses[name])
+		s.checkTrafficIsRecorded(s.courses[name])
 		s.checkReplicas(s.courses[name])
 		s.checkHistories(s.courses[name])
 	}

@@ -29,7 +29,7 @@ func (s *school) promote(c *courseLedger, choice int) error {
 	)
 	request.Model = c.name
 	request.Version = s.chooseVersion(c.name, choice)
-	_, err := s.api.Promote(s.t.Context(), request)
+	err := s.sendRelease(c, func() (wire.Outcome, error) { return s.api.Promote(s.t.Context(), request) }, s.checkPromotion)
 	if request.Stage == wire.Production {
 		c.recordRequest(request.Version, request.Force, err)
 	}
@@ -38,7 +38,9 @@ func (s *school) promote(c *courseLedger, choice int) error {
 
 // rollBackModel rolls the registry back. High choices also ask for the traffic.
 func (s *school) rollBackModel(c *courseLedger, choice int) error {
-	_, err := s.chooseUser(choice).Promote(s.t.Context(), wire.Promote{Model: c.name, Rollback: true, Traffic: choice >= 70})
+	q := wire.Promote{Model: c.name, Rollback: true, Traffic: choice >= 70}
+	send := func() (wire.Outcome, error) { return s.chooseUser(choice).Promote(s.t.Context(), q) }
+	err := s.sendRelease(c, send, func(r releaseRequest) { s.checkCancellation(r, q.Traffic) })
 	s.checkRollback(c, err)
 	return err
 }

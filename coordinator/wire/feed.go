@@ -48,7 +48,15 @@ func (d *FedDataset) HasOnlyAttempts() bool { return d.IDColumns == "" }
 
 // Fits reports whether the dataset has the course and the IDs that a version expects.
 func (d *FedDataset) Fits(v *ModelVersion) bool {
+	if d.IsRetaggedBy(v) {
+		return false
+	}
 	return d.Course == v.Course && (v.IDColumns == "" || v.IDColumns == d.IDColumns || (v.FollowsSchedule && !d.Guest))
+}
+
+// IsRetaggedBy reports whether the dataset is that of a schedule whose answers have other skills in a version's own dataset.
+func (d *FedDataset) IsRetaggedBy(v *ModelVersion) bool {
+	return v.Retags != "" && v.Retags == d.IDColumns && !d.Guest
 }
 
 // Reading says when a pipeline's run has read its data. A retry keeps SubmitIndex, even if it becomes a new job.

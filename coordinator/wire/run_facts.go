@@ -26,6 +26,8 @@ type RunFacts struct {
 	Source string `json:"source"`
 	// Settings is a fingerprint of all settings of the extraction, except the pipeline's name.
 	Settings string `json:"settings"`
+	// Fingerprint is the value for ModelVersion.Fingerprint. It requires feature level 32.
+	Fingerprint string `json:"fingerprint,omitempty"`
 }
 
 // SetOrigin sets the facts that an Origin has.

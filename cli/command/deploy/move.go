@@ -86,10 +86,12 @@ func (p *program) deployRollbackCommand() *cli.Command {
 			return err
 		}
 		q := wire.TrafficRequest{Reason: c.String("reason"), CheckIndex: expectedIndex(c, d)}
+		before := rollout.ReadRelease(c.Context, api, d.Model)
 		out, err := api.RollBackDeployment(c.Context, d.Model, q)
 		if err != nil {
 			return err
 		}
+		defer rollout.ReportRelease(c.Context, p.Session, api, before)
 		d, err = rollout.AwaitRollback(c.Context, p.Session, api, d.Model)
 		if err != nil {
 			return err
@@ -97,7 +99,8 @@ func (p *program) deployRollbackCommand() *cli.Command {
 		return p.ModelChanged(out, "%s: %s", d.Model, rollout.TrafficOf(d.Routes))
 	})
 	c.Description = `The previous version also returns to production, and its gates are not checked again. A rollout
-that is in progress is canceled instead. Replicas without traffic stop after a minute.
+that is in progress is canceled instead. Replicas without traffic stop after a minute. The command
+prints the traffic, the production version, and the versions that it has rolled back.
 
 Each further rollback goes one version further back, skipping rolled-back versions. If that
 version has no replicas, the command starts them and waits until the traffic has moved.`

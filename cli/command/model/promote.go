@@ -1,7 +1,6 @@
 package model
 
 import (
-	"context"
 	"errors"
 	"slices"
 
@@ -24,6 +23,8 @@ func (p *program) modelPromoteCommand() *cli.Command {
 	)
 	c := p.Command("promote", "MODEL", "move a model version to production or to another registry stage", flags, p.promoteModel)
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the latest version that is not a researcher's.
+A rolled-back version enters production only if you name it. During a rollout, no other version
+can enter production (exit code 5). The command moves no traffic.
 
 To enter production, a version must pass its gates (otherwise the exit code is 3), and it must
 have been evaluated against the current production version (otherwise the exit code is 5). The
@@ -48,6 +49,14 @@ func (p *program) promoteModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	isRelease := stage == wire.Production && v.External == nil
+	var before rollout.Release
+	if isRelease {
+		if err := modelref.CheckNotRolledBack(c.Context, api, c.Args().First(), &v.ModelVersion); err != nil {
+			return err
+		}
+		before = rollout.ReadRelease(c.Context, api, v.Model)
+	}
 	out, err := api.Promote(c.Context, wire.Promote{
 		Model: v.Model, Version: v.Version, Stage: stage, Force: c.Bool("force"), Reason: c.String("reason"), CheckIndex: uint64(c.Uint("check-index")),
 	})
@@ -57,7 +66,8 @@ func (p *program) promoteModel(c *cli.Context) error {
 	if err := p.ModelChanged(out, "%s is in %s", modelref.RefOf(&v.ModelVersion), stage); err != nil {
 		return err
 	}
-	if stage == wire.Production && v.External == nil {
+	if isRelease {
+		rollout.ReportRelease(c.Context, p.Session, api, before)
 		p.warnIfNoTraffic(c, api, &v.ModelVersion)
 	}
 	return nil
@@ -79,10 +89,11 @@ func (p *program) modelRollbackCommand() *cli.Command {
 		session.ReasonFlag(), modelCheckFlag(),
 	)
 	c := p.Command("rollback", "MODEL", "roll production back to an earlier production version", flags, p.rollBackModel)
-	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. Gates are not
-checked again. If the serving version is rolled back, any rollout is cancelled and the traffic
-moves too, as with "cohort deploy rollback". If a version is rolled back during its own rollout,
-its traffic returns to the serving version. The command waits until the traffic has moved.`
+	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the previous production version. But if a canary
+has traffic, NAME alone only cancels that canary, unless you pass --traffic.
+
+Gates are not checked again. The rollout of any other version is cancelled. If the serving version
+is rolled back, the traffic moves too, and the command waits until it has moved.`
 	return c
 }
 
@@ -105,6 +116,7 @@ func (p *program) rollBackModel(c *cli.Context) error {
 		}
 		q.Version = v.Version
 	}
+	before := rollout.ReadRelease(c.Context, api, name)
 	out, err := api.Promote(c.Context, q)
 	if err != nil {
 		return err
@@ -116,41 +128,13 @@ func (p *program) rollBackModel(c *cli.Context) error {
 	if err := p.ModelChanged(out, "%s is in production", modelref.RefOf(&v.ModelVersion)); err != nil {
 		return err
 	}
-	if err := p.awaitTraffic(c, api, q); err != nil {
+	_, err = rollout.AwaitRollback(c.Context, p.Session, api, name)
+	rollout.ReportRelease(c.Context, p.Session, api, before)
+	refused, ok := errors.AsType[*wire.Error](err)
+	isUndeployed := ok && refused.Code == wire.CodeNotFound
+	if err != nil && !isUndeployed {
 		return err
 	}
 	p.warnIfNoTraffic(c, api, &v.ModelVersion)
 	return nil
-}
-
-// awaitTraffic waits until the traffic has followed the rollback q, if it follows.
-func (p *program) awaitTraffic(c *cli.Context, api *client.Client, q wire.Promote) error {
-	d, _, err := api.Deployment(c.Context, q.Model, 0, 0)
-	if refused, ok := errors.AsType[*wire.Error](err); ok && refused.Code == wire.CodeNotFound {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := moveTrafficForOldLeader(c.Context, api, &d.Deployment, q); err != nil {
-		return err
-	}
-	_, err = rollout.AwaitRollback(c.Context, p.Session, api, q.Model)
-	return err
-}
-
-// moveTrafficForOldLeader completes a rollback during a rolling upgrade, because a leader of release 1.30 changes only the registry.
-// It names the target, so it cannot go back a second time.
-func moveTrafficForOldLeader(ctx context.Context, api *client.Client, d *wire.Deployment, q wire.Promote) error {
-	m, _, err := api.Model(ctx, q.Model, 0, 0)
-	if err != nil || !d.LagsBehindRollback(&m.Model, q.Traffic) {
-		return err
-	}
-	if d.Next != 0 && d.Returning == "" { // cancels the rollout
-		if _, err := api.RollBackDeployment(ctx, q.Model, wire.TrafficRequest{Reason: q.Reason, CheckIndex: d.ModifyIndex}); err != nil {
-			return err
-		}
-	}
-	_, err = api.RollBackDeployment(ctx, q.Model, wire.TrafficRequest{Version: m.Production, Reason: q.Reason})
-	return err
 }

@@ -9,7 +9,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// rollBackModel rolls production back. If that rolls back the serving version, the traffic follows.
+// rollBackModel rolls production back, and cancels other versions' rollouts. If it rolls back the serving version, the traffic follows.
+// If the request names no version while a canary has traffic, it cancels only that canary.
 //
 // Both move in one write if the target has a ready replica. Otherwise the registry changes first, so that the rolled-back version is
 // blocked at once, and a client that reads the production version after the response finds the target.
@@ -21,10 +22,14 @@ func (a *api) rollBackModel(r *http.Request, q wire.Promote) (wire.Outcome, erro
 	if !ok {
 		return wire.Outcome{}, modelNotFound(view, q.Model)
 	}
-	q.Version = cmp.Or(q.Version, view.RegistryRollbackTarget(m))
-
 	d, isDeployed := view.Deployment(nil, q.Model)
 	isCurrent := q.CheckIndex == 0 || q.CheckIndex == m.ModifyIndex
+	hasCanary := isDeployed && d.Share(d.Next) > 0
+	if hasCanary && isCurrent && q.Version == 0 && !q.Traffic {
+		return a.rollBack(r, wire.TrafficRequest{Reason: q.Reason, CheckIndex: d.ModifyIndex})
+	}
+
+	q.Version = cmp.Or(q.Version, view.RegistryRollbackTarget(m))
 	if isDeployed && isCurrent && isReadyStandby(view, d, q.Version) && view.RollsBack(q.Model, q.Version, d.Base()) {
 		return a.rollBack(r, wire.TrafficRequest{Version: q.Version, Reason: q.Reason, CheckIndex: d.ModifyIndex})
 	}
@@ -45,13 +50,17 @@ func isReadyStandby(v *state.View, d *wire.Deployment, version int) bool {
 	return d.Next == 0 && d.Previous == version && len(v.Replicas(d.Model)[version]) > 0
 }
 
-// returnTrafficToProduction moves the traffic after the registry rollback q, if the serving version is rolled back or q asks for it.
-// The note names a rollout that it has cancelled.
+// returnTrafficToProduction completes the registry rollback q. It cancels another version's rollout, which the note then names. It
+// moves the traffic if the serving version is rolled back, or if q asks for that.
 func (a *api) returnTrafficToProduction(r *http.Request, q wire.Promote) (note string, err error) {
 	view := a.State.Read()
 	m, exists := view.Model(nil, q.Model)
 	d, isDeployed := view.Deployment(nil, q.Model)
-	if !exists || !isDeployed || !d.LagsBehindRollback(m, q.Traffic) {
+	if !exists || !isDeployed {
+		return "", nil
+	}
+	movesTraffic := lagsBehindRollback(d, m, q.Traffic)
+	if !movesTraffic && (d.Next == 0 || d.Next == m.Production) {
 		return "", nil
 	}
 	// The request ID belongs to the registry's write. The following writes need none, because they follow from the current state.
@@ -69,10 +78,23 @@ func (a *api) returnTrafficToProduction(r *http.Request, q wire.Promote) (note s
 		}
 		note = fmt.Sprintf("the rollout of %s@%d was cancelled", q.Model, d.Next)
 	}
+	if !movesTraffic || d.Base() == m.Production {
+		return note, nil
+	}
 	if isReadyStandby(view, d, m.Production) {
 		_, err = a.rollBack(r, wire.TrafficRequest{Version: m.Production, Reason: q.Reason})
 	} else {
 		_, err = a.startReplicas(r, wire.DeployRequest{Version: m.Production, Auto: true, Reason: q.Reason}, true)
 	}
 	return note, err
+}
+
+// lagsBehindRollback reports whether the traffic must still be sent to the production version after a rollback in the registry.
+// movesAllTraffic is wire.Promote.Traffic.
+func lagsBehindRollback(d *wire.Deployment, m *wire.Model, movesAllTraffic bool) bool {
+	isReturning := d.Returning != "" && d.Next == m.Production
+	if len(d.Routes) == 0 || d.Share(m.Production) == 100 || isReturning {
+		return false
+	}
+	return movesAllTraffic || m.IsRolledBack(d.Base())
 }

@@ -82,7 +82,7 @@ func TestModelRollback_GoesBackOnceWhileReplicasStart(t *testing.T) {
 		b.expectVersions(2, 3)
 		b.rollBackModel(wire.Promote{}) // a colleague sees that version 3 still serves
 		named := wire.TrafficRequest{Version: 2}
-		b.accepted(b.api.RollBackDeployment(ctx, "rasch", named)) // the CLI of release 1.30 sends this for --traffic
+		b.accepted(b.api.RollBackDeployment(ctx, "rasch", named))
 		b.serve()
 		b.roll()
 		b.accepted(b.api.RollBackDeployment(ctx, "rasch", named))
@@ -105,7 +105,7 @@ func TestModelRollback_ReachesItsTargetDuringARollout(t *testing.T) {
 			b.startVersion(incoming, false)
 			routes := []wire.Route{{Version: 3, Percent: 90}, {Version: incoming, Percent: 10}}
 			b.accepted(b.api.MoveTraffic(b.t.Context(), "rasch", wire.TrafficRequest{Routes: routes}))
-			b.rollBackModel(wire.Promote{})
+			b.rollBackModel(wire.Promote{Traffic: true})
 			b.roll()
 			b.expectVersions(2, 2)
 		})

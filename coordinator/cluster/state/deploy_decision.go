@@ -112,6 +112,7 @@ func (t *tx) recordStop(before *wire.Deployment, version int, reason string) {
 		t.recordCancelledRollout(d.Model, version, reason, false)
 		t.refreshSafeRollbackTarget(d.Model)
 		t.appendTrafficChange(d.Model, wire.Route{Version: version}, reason, "")
+		t.returnProduction(before, reason)
 	}
 }
 

@@ -44,6 +44,7 @@ func (t *tx) stopAllVersions(d *wire.Deployment, reason string) {
 	for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
 		t.endReplicas(d.Jobs[version], reason)
 	}
+	t.recordStoppedTraffic(d, reason)
 	isDefault := t.view().DefaultModel(nil) == d.Model
 	t.setDeployment(*d, func(d *wire.Deployment) {
 		if len(d.Routes) > 0 && t.level() >= featurelevel.StoppedDefaults {

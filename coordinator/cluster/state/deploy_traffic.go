@@ -16,6 +16,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
+	t.recordWithdrawal(m, c)
 	if m.promotion != nil {
 		if err := t.promoteWithTraffic(m, c); err != nil {
 			return "", err
@@ -33,6 +34,7 @@ func (t *tx) applyTraffic(m trafficMove, c wire.MoveTraffic) {
 		t.recordCancelledRollout(c.Model, m.from.Next, rollbackReason(c), c.Auto)
 		t.dropVersion(m.from, m.from.Next, wire.RolledBack, rollbackReason(c))
 		t.refreshSafeRollbackTarget(c.Model)
+		t.returnProduction(m.from, rollbackReason(c))
 		return
 	}
 	// During a rollout, the command may change the deployment's status even if the routes stay the same.

@@ -63,6 +63,10 @@ func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, known []strin
 
 // explainWaitingData returns why a version does not read the newest answers although it has the mask key, or "".
 func (v *View) explainWaitingData(w *Watch, f *wire.Feed, version *wire.ModelVersion) string {
+	if len(f.Datasets) > 0 && f.Datasets[0].IsRetaggedBy(version) {
+		const format = "job %s gives the answers other skills than this version: re-tag them in the schedule's file"
+		return fmt.Sprintf(format, f.Datasets[0].Job)
+	}
 	if len(f.Datasets) > 0 && !f.Datasets[0].Fits(version) {
 		const format = "job %s has another course or other ID columns than this version: deploy a version with those settings"
 		return fmt.Sprintf(format, f.Datasets[0].Job)

@@ -135,8 +135,14 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	if existing == nil {
 		v.CourseSettings = settings.CourseSettings
 		v.IDColumns = t.idColumnsOf(&v)
-		v.FollowsSchedule = t.followsSchedule(&v)
+		v.Retags = t.retagsOf(&v)
+		v.FollowsSchedule = v.Retags == "" && t.followsSchedule(&v)
+		v.Fingerprint = t.fingerprintOf(&v)
 		return t.addTrainedVersion(v), nil
+	}
+	if fingerprint := t.fingerprintOf(&v); existing.Fingerprint == wire.NoFingerprint && fingerprint != "" {
+		t.putVersion(*existing, func(v *wire.ModelVersion) { v.Fingerprint = fingerprint }) // a one-off run may have come first
+		existing = t.version(existing.Model, existing.Version)
 	}
 	if existing.ByResearcher && !v.ByResearcher {
 		t.putVersion(*existing, func(v *wire.ModelVersion) { v.ByResearcher = false })

@@ -32,3 +32,13 @@ func (t *tx) cancelRolledBackRollout(model string) *wire.Error {
 	t.applyTraffic(m, wire.MoveTraffic{Model: model, Rollback: true, Reason: change.Reason})
 	return nil
 }
+
+// returnProduction rolls production back if the current command has cancelled the rollout of its version before any traffic had moved.
+// Otherwise an erasure's retraining would release that version. before is the deployment before the command.
+func (t *tx) returnProduction(before *wire.Deployment, reason string) {
+	if t.view().productionOf(before.Model) != before.Next || t.level() < featurelevel.ProtectedRollouts {
+		return
+	}
+	// Without a serving version, the target is the previous production version. If there is no usable target, production stays.
+	_ = t.rollBackModel(wire.Promote{Model: before.Model, Version: before.Base(), Reason: reason})
+}

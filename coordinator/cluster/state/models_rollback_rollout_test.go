@@ -32,7 +32,7 @@ func TestModelRollback_CancelsOnlyTheRolloutOfARolledBackVersion(t *testing.T) {
 		"canary":                 {level, 3, 10, back(0), 2, true},
 		"no traffic yet":         {level, 3, 0, back(0), 2, true},
 		"version in between":     {level, 2, 10, back(1), 1, true},
-		"forced earlier version": {level, 3, 10, forced, 1, true},
+		"forced earlier version": {featurelevel.ProtectedRollouts - 1, 3, 10, forced, 1, true},
 		"target of the rollback": {level, 2, 10, back(0), 2, false},
 		"staging test":           {level, 4, 0, back(0), 2, false},
 		"before the upgrade":     {featurelevel.LastingRollbacks - 1, 3, 10, back(0), 2, false},
@@ -150,5 +150,41 @@ func TestRollback_KeepsItsTargetAfterATrialOfThatVersion(t *testing.T) {
 			t.Errorf("automatic = %t: rollbacks = %+v and previous = %d, want version 1 skipped only after an automatic rollback",
 				isAutomatic, m.Rollbacks, m.Previous)
 		}
+	}
+}
+
+func TestPromote_RefusesOnlyAnotherProductionVersionDuringARollout(t *testing.T) {
+	for name, c := range map[string]struct {
+		level     int
+		command   wire.Promote
+		isRefused bool
+	}{
+		"another version":        {featurelevel.ProtectedRollouts, to(3, wire.Production), true},
+		"the incoming version":   {featurelevel.ProtectedRollouts, to(2, wire.Production), false},
+		"the production version": {featurelevel.ProtectedRollouts, to(1, wire.Production), false},
+		"another stage":          {featurelevel.ProtectedRollouts, to(3, wire.Staging), false},
+		"before the upgrade":     {featurelevel.ProtectedRollouts - 1, to(3, wire.Production), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := testedManually(t, c.level, asIs)
+			l.version("j3", "w3", asIs)
+			if c.isRefused {
+				l.declined(wire.CmdPromote, c.command, wire.CodeConflict, "during the rollout of version 2")
+				return
+			}
+			l.must(wire.CmdPromote, c.command)
+		})
+	}
+}
+
+func TestRollback_ReturnsProductionBeforeAnyTrafficHasMoved(t *testing.T) {
+	for level, want := range map[int]int{featurelevel.ProtectedRollouts: 1, featurelevel.ProtectedRollouts - 1: 2} {
+		l := testedManually(t, level, asIs)
+		l.must(wire.CmdPromote, to(2, wire.Production))
+		l.rollBack(false)
+		if got := l.production(); got != want {
+			t.Errorf("level %d: production = %d, want %d", level, got, want)
+		}
+		l.expectRollbacks(2)
 	}
 }

@@ -92,6 +92,8 @@ func TestRegisterOnly_AdvisesARetryIfAReleaseHasAnOldBaseline(t *testing.T) {
 		generic = "in production is version 2: evaluate it again"
 		retry   = `run "cohort job retry trial --from evaluate", `
 		warning = "; the schedule's next run may replace the version"
+
+		unprotected = featurelevel.ProtectedRollouts - 1 // lets a user promote during a rollout
 	)
 	for name, c := range map[string]struct {
 		level                    int
@@ -99,7 +101,7 @@ func TestRegisterOnly_AdvisesARetryIfAReleaseHasAnOldBaseline(t *testing.T) {
 		text                     string
 	}{
 		"experiment":     {level: wire.FeatureLevel, isExperiment: true, text: retry + `and then "cohort deploy start rasch@3"` + warning},
-		"own rollout":    {level: wire.FeatureLevel, isExperiment: true, hasRollout: true, text: retry + "which names the command"},
+		"own rollout":    {level: unprotected, isExperiment: true, hasRollout: true, text: retry + "which names the command"},
 		"other job":      {level: wire.FeatureLevel, text: generic},
 		"previous level": {level: featurelevel.ReleaseAdvice - 1, isExperiment: true, text: generic},
 	} {

@@ -231,6 +231,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	a.Stage.Inputs = s.Resolved // workers need hashes, not references to other stages
 	a.Stage.Resolved = nil
 	a.Production = v.productionLineage(s)
+	a.Scheduled = v.scheduledDatasetOf(s)
 	a.LossCheck = v.lossCheckOf(s, "")
 	a.Previous = v.previousExtraction(s)
 	a.BaselineExclusions = v.baselineExclusions(s)

@@ -33,6 +33,7 @@ type models struct {
 	deployments []*wire.Deployment
 	replicas    map[int][]string
 	evaluation  *wire.Evaluation
+	held        []state.HeldVersion
 }
 
 // view is a state.View whose model data comes from the field more.
@@ -42,6 +43,7 @@ type view struct {
 }
 
 func (v view) Deployments(*state.Watch) []*wire.Deployment { return v.more.deployments }
+func (v view) HeldVersions() []state.HeldVersion           { return v.more.held }
 func (v view) Replicas(string) map[int][]string            { return v.more.replicas }
 func (v view) Evaluation(_ *state.Watch, id string) (*wire.Evaluation, bool) {
 	return v.more.evaluation, v.more.evaluation != nil && v.more.evaluation.ID == id

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -46,4 +47,15 @@ func TestScheduleSkipped_FiresWhileARolloutHoldsBackTwoRuns(t *testing.T) {
 			w.expect()
 		})
 	}
+}
+
+func TestScheduleSkipped_FiresWhileARollbackHoldsAVersion(t *testing.T) {
+	t.Parallel()
+	w := scheduledWorld(t, "skip")
+	w.more.held = []state.HeldVersion{{Schedule: "nightly", Model: "m", Version: 3, RolledBack: 2}}
+	w.look()
+	w.expect("schedule-skipped map[job:nightly model:m schedule:nightly] 1")
+	w.more.held = nil
+	w.look()
+	w.expect()
 }
