@@ -46,11 +46,13 @@ async function promote(version: number): Promise<void> {
   await dialog().getByRole('button', { name: 'Promote' }).click()
 }
 
-test('the deploy dialog marks a version that failed a gate, and preselects another', async () => {
+test('the deploy dialog marks a version that failed a gate, and does not preselect it', async () => {
   await page.goto(`${cluster.url}/#/serving`)
   await page.getByRole('button', { name: 'Deploy a version' }).click()
-  expect(await dialog().getByRole('option').first().textContent()).toMatch(/^2, failed a gate, /)
-  expect(await dialog().getByRole('combobox').inputValue()).toBe('1')
+  await dialog()
+    .getByRole('option', { name: /^2, failed a gate, / })
+    .waitFor({ state: 'attached' })
+  expect(await dialog().getByRole('combobox').inputValue()).toBe('')
   await dialog().getByRole('button', { name: 'Cancel' }).click()
 })
 

@@ -75,7 +75,9 @@ test('a canary gets its next step, and is rolled back', async () => {
   await expectAccessible(page)
   await confirm('Route 50 % to @2', 'Route 50 % to @2')
   await expect.poll(() => shareOf(2)).toEqual(['50 %'])
-  await confirm(`Roll back ${model}`, 'Roll back', { Reason: 'seen enough' })
+  await show(`models/${model}`, model)
+  await confirm('Roll back', 'Roll back', { Reason: 'seen enough' })
+  await show('serving', 'Serving')
   await expect.poll(() => shareOf(1)).toEqual(['100 %'])
 })
 

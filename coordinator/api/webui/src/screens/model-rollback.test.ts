@@ -1,29 +1,19 @@
-import { expect, test, vi } from 'vitest'
-import { read, write } from '../lib/api'
-import type { Model } from '../lib/types'
-import { rollBackModel } from './model-rollback'
+import { expect, test } from 'vitest'
+import type { Deployment, Model } from '../lib/types'
+import { planRollback } from './model-rollback'
 
-vi.mock('../lib/api', () => ({
-  path: (...parts: string[]) => `/v1/${parts.join('/')}`,
-  read: vi.fn(),
-  write: vi.fn(),
-}))
-
-const named = { version: 2, reason: 'bad' }
-const registry = ['/v1/models/m/rollback', named]
-const traffic = ['/v1/deployments/m/rollback', named]
-const cancel = ['/v1/deployments/m/rollback', { reason: 'bad', check_index: 42 }]
-const serving = (version: number) => ({ model: 'm', modify_index: 42, routes: [{ version, percent: 100 }] })
+const registry = { path: '/v1/models/m/rollback', request: { version: 2 } }
+const cancel = { path: '/v1/deployments/m/rollback', request: { check_index: 42 } }
+const live = { model: 'm', modify_index: 42, routes: [{ version: 3, percent: 100 }] }
+const canary = { ...live, next: 4, routes: [3, 4].map((version) => ({ version, percent: 50 })) }
 
 test.each([
-  ['the model is not deployed', [], [registry]],
-  ['the traffic has moved', [serving(2)], [registry]],
-  ['the replicas are starting', [{ ...serving(3), next: 2, returning: 'bad' }], [registry]],
-  ['an old leader has left the traffic', [serving(3)], [registry, traffic]],
-  ['an old leader has left a rollout', [{ ...serving(3), next: 4 }], [registry, cancel, traffic]],
-])('a rollback names its version if %s', async (_, deployments, requests) => {
-  vi.mocked(write).mockClear()
-  vi.mocked(read).mockResolvedValue({ value: deployments, index: 1 })
-  await rollBackModel({ name: 'm', production: 3, previous: 2 } as Model, 'bad')
-  expect(vi.mocked(write).mock.calls).toEqual(requests)
+  ['the model is not deployed', 2, undefined, registry],
+  ['a rollout has no traffic', 2, { ...live, next: 4 }, registry],
+  ['a canary has traffic', 2, canary, cancel],
+  ['the first production version has a canary', 0, canary, cancel],
+  ['only one version was in production', 0, live, {}],
+])('a rollback sends the right request if %s', (_, previous, deployment, want) => {
+  const plan = planRollback({ name: 'm', production: 3, previous } as Model, deployment as Deployment)
+  expect({ path: plan?.path, request: plan?.request }).toEqual(want)
 })

@@ -123,7 +123,7 @@ function ModelScreen({ name }: { name: string }) {
         <>
           <div class="title">
             <h1>{m.name}</h1>
-            <span class="actions">{operator && m.previous ? <RollBack model={m} /> : null}</span>
+            <span class="actions">{operator && <RollBack model={m} />}</span>
           </div>
           {m.description && <p class="note">{m.description}</p>}
           <p role="status">
