@@ -66,7 +66,7 @@ func (r Release) describeSince(before Release) string {
 		switch {
 		case before.model.IsRolledBack(mark.Version):
 		case mark.Fingerprint != "":
-			parts = append(parts, fmt.Sprintf("@%d is rolled back, and its schedule will release no version with its settings", mark.Version))
+			parts = append(parts, fmt.Sprintf("@%d is rolled back, and its schedule releases nothing until you edit its settings", mark.Version))
 		default:
 			parts = append(parts, fmt.Sprintf("@%d is rolled back", mark.Version))
 		}

@@ -23,7 +23,7 @@ func TestRelease_SaysWhatHasChanged(t *testing.T) {
 		"traffic: none; production: @4":                                                     {model: wire.Model{Production: 4}},
 		"traffic: 100 % @2; production: @2; @3 is rolled back":                              rolledBack(wire.Rollback{Version: 3}),
 
-		"traffic: 100 % @2; production: @2; @3 is rolled back, and its schedule will release no version with its settings": rolledBack(
+		"traffic: 100 % @2; production: @2; @3 is rolled back, and its schedule releases nothing until you edit its settings": rolledBack(
 			wire.Rollback{Version: 3, Fingerprint: "f"}),
 	} {
 		if got := now.describeSince(before); got != want {

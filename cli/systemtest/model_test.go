@@ -247,7 +247,8 @@ func TestModelCommands_SendRegistryChanges(t *testing.T) {
 			t.Errorf("%s: %+v", c.line, o)
 		}
 		stays := strings.HasSuffix(c.out, "@2 is in production\n")
-		hint := "version 1 still receives the traffic; to shift it, run: cohort deploy start --addr " + url + " rasch@2\n"
+		hint := "traffic: 100 % @1 (unchanged); production: @2 (unchanged)\n" +
+			"version 1 still receives the traffic; to shift it, run: cohort deploy start --addr " + url + " rasch@2\n"
 		if stays != (o.err == hint) {
 			t.Errorf("%s says %q", c.line, o.err)
 		}
@@ -363,6 +364,7 @@ func TestModelCommands_ReportErrorsWithExitCodes(t *testing.T) {
 		view := s.version
 		view.Model = text
 		s.answers["GET /v1/models/"+text+"/versions/latest"] = []any{view}
+		s.answers["GET /v1/models/"+text] = []any{wire.ModelView{}}
 	}
 	_, url := s.start(t)
 	for _, c := range []struct {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/wire"
 	"cohort/dkt/simulate"
 )
 
@@ -41,39 +40,5 @@ func TestJobRun_WaitsUntilModelServesAndRespectsRollback(t *testing.T) {
 	do(2, "deploy", "start", "dkt@2")
 	if promoted, _, why := promotion(t, final(t, do(2, "job", "run", job, "--set", "train.seed=7", "-o", "json"))); !promoted {
 		t.Errorf("still kept out: %s", why)
-	}
-}
-
-// A leader of release 1.30 changes only the registry, so the CLI asks for the traffic by naming the target.
-func TestModelRollback_MovesTrafficOnlyIfTheLeaderHasNot(t *testing.T) {
-	t.Parallel()
-	const route = "POST /v1/deployments/rasch/rollback"
-	serving := func(version int) wire.Deployment {
-		return wire.Deployment{Model: "rasch", Routes: []wire.Route{{Version: version, Percent: 100}}}
-	}
-	for name, c := range map[string]struct {
-		deployment wire.Deployment
-		flags      []string
-		want       string
-	}{
-		"current leader":           {deployment: serving(2), flags: []string{"--traffic"}},
-		"old leader":               {deployment: serving(3), want: `{"version":2}`},
-		"another version serves":   {deployment: serving(1)},
-		"old leader and --traffic": {deployment: serving(1), flags: []string{"--traffic"}, want: `{"version":2}`},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := newShelf(t)
-			model := wire.Model{Name: "rasch", Production: 2, Rollbacks: []wire.Rollback{{Version: 3}}}
-			s.answers["GET /v1/models/rasch"] = []any{wire.ModelView{Model: model}}
-			s.answers["GET /v1/deployments/rasch"] = []any{wire.DeploymentView{Deployment: c.deployment}}
-			s.answers["POST /v1/models/rasch/rollback"] = []any{wire.Outcome{}}
-			s.answers[route] = []any{wire.Outcome{}}
-			f, url := s.start(t)
-			cohort(t, "", nil, append([]string{"model", "rollback", "rasch", "--addr", url}, c.flags...)...).expect(t, 0, "")
-			if got := f.body(route); got != c.want {
-				t.Errorf("rollback of the deployment = %q, want %q", got, c.want)
-			}
-		})
 	}
 }

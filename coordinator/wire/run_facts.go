@@ -26,8 +26,9 @@ type RunFacts struct {
 	Source string `json:"source"`
 	// Settings is a fingerprint of all settings of the extraction, except the pipeline's name.
 	Settings string `json:"settings"`
-	// Fingerprint is the value for ModelVersion.Fingerprint. It requires feature level 32.
+	// Fingerprint and Scheduled are the values for the fields of ModelVersion. They require feature level 32.
 	Fingerprint string `json:"fingerprint,omitempty"`
+	Scheduled   bool   `json:"scheduled,omitempty"`
 }
 
 // SetOrigin sets the facts that an Origin has.

@@ -2,7 +2,6 @@ package evaluate
 
 import (
 	"context"
-	"strings"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -22,7 +21,7 @@ func findRetagging(ctx context.Context, b lake.Blobs, scheduled *wire.FedDataset
 	if scheduled == nil || !lake.ValidHash(scheduled.Dataset) || scheduled.Dataset == dataset {
 		return "", nil
 	}
-	tags := tagComparison{scheduled: map[string]bool{}, changed: map[string]bool{}}
+	var tags tagComparison
 	d, err := loss.Open(ctx, b, scheduled.Dataset, dataset)
 	for k := 0; err == nil && k < min(len(d.Old.Parts), len(d.New.Parts)) && tags.shared < maxComparedEvents; k++ {
 		theirs := d.Old.OpenPart(ctx, b, k)
@@ -34,7 +33,7 @@ func findRetagging(ctx context.Context, b lake.Blobs, scheduled *wire.FedDataset
 	if err != nil && !isIncomparable(err) {
 		return "", err
 	}
-	if !tags.isRetagged() {
+	if float64(tags.differing) <= maxCorrected*float64(tags.shared) {
 		return "", nil
 	}
 	return scheduled.IDColumns, nil
@@ -42,9 +41,7 @@ func findRetagging(ctx context.Context, b lake.Blobs, scheduled *wire.FedDataset
 
 // tagComparison compares the skills of the answers that a version's dataset shares with its schedule's.
 type tagComparison struct {
-	shared, differing int             // events of the version
-	scheduled         map[string]bool // the schedule's skills
-	changed           map[string]bool // the version's skills in the differing events
+	shared, differing int // events of the version
 }
 
 func (c *tagComparison) addStudent(scheduled, own []dataplane.Event) error {
@@ -56,7 +53,6 @@ func (c *tagComparison) addStudent(scheduled, own []dataplane.Event) error {
 	for _, e := range scheduled {
 		known[answer{time: e.Time, item: e.Item}] = true
 		known[answer{e.Time, e.Item, e.Skill}] = true
-		addName(c.scheduled, e.Skill)
 	}
 	for _, e := range own {
 		if !known[answer{time: e.Time, item: e.Item}] {
@@ -65,25 +61,7 @@ func (c *tagComparison) addStudent(scheduled, own []dataplane.Event) error {
 		c.shared++
 		if !known[answer{e.Time, e.Item, e.Skill}] {
 			c.differing++
-			addName(c.changed, e.Skill)
 		}
 	}
 	return nil
-}
-
-// addName copies a new name, because an event's strings belong to its reader.
-func addName(names map[string]bool, name string) {
-	if !names[name] {
-		names[strings.Clone(name)] = true
-	}
-}
-
-// isRetagged reports whether shared answers have a skill that the schedule lacks, or more changes than corrections would explain.
-func (c *tagComparison) isRetagged() bool {
-	for skill := range c.changed {
-		if !c.scheduled[skill] {
-			return true
-		}
-	}
-	return float64(c.differing) > maxCorrected*float64(c.shared)
 }

@@ -57,12 +57,13 @@ func TestFindRetagging_TellsOtherSkillsFromOtherExports(t *testing.T) {
 		mask       string
 		isRetagged bool
 	}{
-		"a small split":    {edit: retag("k0a", isFirstItem), isRetagged: true},
-		"a merger":         {edit: retag("k1", hasFirstSkill), isRetagged: true},
-		"a corrected item": {edit: retag("k1", isFirstItem)},
-		"a filter":         {edit: func(all events) events { return slices.DeleteFunc(all, hasFirstSkill) }},
-		"a newer export":   {edit: func(all events) events { return append(all, newUnit) }},
-		"another mask key": {edit: retag("k1", hasFirstSkill), mask: "other"},
+		"a renamed skill":     {edit: retag("k0a", hasFirstSkill), isRetagged: true},
+		"an item's new skill": {edit: retag("k0a", isFirstItem)},
+		"a merger":            {edit: retag("k1", hasFirstSkill), isRetagged: true},
+		"a corrected item":    {edit: retag("k1", isFirstItem)},
+		"a filter":            {edit: func(all events) events { return slices.DeleteFunc(all, hasFirstSkill) }},
+		"a newer export":      {edit: func(all events) events { return append(all, newUnit) }},
+		"another mask key":    {edit: retag("k1", hasFirstSkill), mask: "other"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			blobs, err := lake.OpenCache(t.TempDir())

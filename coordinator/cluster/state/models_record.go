@@ -137,11 +137,11 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 		v.IDColumns = t.idColumnsOf(&v)
 		v.Retags = t.retagsOf(&v)
 		v.FollowsSchedule = v.Retags == "" && t.followsSchedule(&v)
-		v.Fingerprint = t.fingerprintOf(&v)
+		v.Fingerprint, v.Scheduled = t.fingerprintOf(&v)
 		return t.addTrainedVersion(v), nil
 	}
-	if fingerprint := t.fingerprintOf(&v); existing.Fingerprint == wire.NoFingerprint && fingerprint != "" {
-		t.putVersion(*existing, func(v *wire.ModelVersion) { v.Fingerprint = fingerprint }) // a one-off run may have come first
+	if _, isScheduled := t.fingerprintOf(&v); isScheduled && !existing.Scheduled && existing.Fingerprint != "" {
+		t.putVersion(*existing, func(v *wire.ModelVersion) { v.Scheduled = true }) // a one-off run may have come first
 		existing = t.version(existing.Model, existing.Version)
 	}
 	if existing.ByResearcher && !v.ByResearcher {

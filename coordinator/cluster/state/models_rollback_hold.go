@@ -9,23 +9,27 @@ import (
 // A user's rollback to other settings also blocks the withdrawn settings. The schedule's next run would otherwise release them again,
 // with other weights.
 
-// fingerprintOf returns the value of a new version's Fingerprint.
-func (t *tx) fingerprintOf(version *wire.ModelVersion) string {
+// fingerprintOf returns the values of a new version's Fingerprint and Scheduled.
+func (t *tx) fingerprintOf(version *wire.ModelVersion) (fingerprint string, isScheduled bool) {
 	v := t.view()
 	facts := v.storedFacts(version.Job)
 	if facts == nil || version.Starter {
-		return ""
+		return "", false
 	}
 	if old, ok := v.retrainedVersion(t.job(version.Job), version.Model); ok {
-		return old.Fingerprint
+		return old.Fingerprint, old.Scheduled
 	}
-	return facts.Fingerprint
+	return facts.Fingerprint, facts.Scheduled
 }
 
 // withdrawsSettings reports whether a rollback replaces a schedule's settings with settings that are known to differ. restored may be nil.
+// Another job's version must be able to read the schedule's answers, or else the block would freeze the students' histories.
 func withdrawsSettings(withdrawn, restored *wire.ModelVersion) bool {
-	isKnown := restored != nil && restored.Fingerprint != ""
-	return isKnown && withdrawn.Fingerprint != wire.NoFingerprint && withdrawn.Fingerprint != restored.Fingerprint
+	if !withdrawn.Scheduled || restored == nil || restored.Fingerprint == "" || restored.Fingerprint == withdrawn.Fingerprint {
+		return false
+	}
+	fed := wire.FedDataset{Course: withdrawn.Course, IDColumns: withdrawn.IDColumns}
+	return restored.Scheduled || fed.Fits(restored)
 }
 
 // liftHolds lets pipelines release the settings of a version again. The rolled-back versions stay blocked.

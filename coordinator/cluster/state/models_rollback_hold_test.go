@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -12,13 +13,21 @@ import (
 	"cohort/coordinator/wire"
 )
 
+// unscheduled begins the argument of runWithSettings for a job file without a schedule.
+const unscheduled = "unscheduled "
+
 // runWithSettings registers a version with new weights and a fingerprint, through a run of the schedule "weekly". If replaces is
 // not 0, the run retrains that version.
 func (l *log) runWithSettings(fingerprint string, replaces int) int {
 	l.t.Helper()
 	job := fmt.Sprint("weekly-", l.index)
 	stages := l.lifeOf(job)
-	stages[1].Facts = &wire.RunFacts{Pipeline: "weekly", Model: rasch, Fingerprint: fingerprint}
+	fingerprint, isUnscheduled := strings.CutPrefix(fingerprint, unscheduled)
+	stages[1].Facts = &wire.RunFacts{Pipeline: "weekly", Model: rasch, Fingerprint: fingerprint, Scheduled: !isUnscheduled}
+	if strings.HasSuffix(fingerprint, "course") {
+		course := wire.CourseSettings{Course: "algebra"}
+		stages[1].Settings = settingsOf(l.t, wire.RegisterSettings{Name: rasch, Evaluation: "evaluate", CourseSettings: course})
+	}
 	if replaces != 0 {
 		stages = append(stages, wire.Stage{
 			Name: "promote", Kind: stagekind.Promote, Run: jobfile.Batch, Tasks: 1, After: []string{"register"},
@@ -59,11 +68,13 @@ func TestRollback_BlocksOnlySettingsThatAUserHasWithdrawn(t *testing.T) {
 		isHeld                     bool
 	}{
 		"other settings":           {"old", "new", "ana", true},
-		"no schedule before":       {wire.NoFingerprint, "new", "ana", true},
+		"no schedule before":       {unscheduled + "old", "new", "ana", true},
+		"a staged release before":  {unscheduled + "new", "new", "ana", false},
+		"a first course":           {unscheduled + "old", "new course", "ana", false},
 		"the same settings":        {"new", "new", "ana", false},
 		"an automatic rollback":    {"old", "new", "leader", false},
 		"before the feature level": {"", "new", "ana", false},
-		"an experiment":            {"old", wire.NoFingerprint, "ana", false},
+		"an experiment":            {"old", unscheduled + "new", "ana", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := servedWithSettings(t, c.restored, c.withdrawn)
@@ -128,10 +139,10 @@ func TestRollback_OfARolloutLeavesTheSettingsOfProductionFree(t *testing.T) {
 func TestRegister_RetrainingInheritsTheFingerprint(t *testing.T) {
 	for _, want := range []string{"old", ""} {
 		l := servedWithSettings(t, want)
-		number := l.runWithSettings(wire.NoFingerprint, 1)
+		number := l.runWithSettings(unscheduled+"other", 1)
 		retrained, _ := l.s.Read().Version(nil, rasch, number)
-		if retrained.Fingerprint != want {
-			t.Errorf("fingerprint = %q, want %q", retrained.Fingerprint, want)
+		if retrained.Fingerprint != want || !retrained.Scheduled {
+			t.Errorf("fingerprint = %q, scheduled: %t, want %q and true", retrained.Fingerprint, retrained.Scheduled, want)
 		}
 	}
 }

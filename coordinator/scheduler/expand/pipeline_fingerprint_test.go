@@ -10,13 +10,13 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-func fingerprintOf(t *testing.T, file string, level int) string {
+func registeredFacts(t *testing.T, file string, level int) *wire.RunFacts {
 	t.Helper()
 	s, err := expand.Submit(file, expand.Run{Level: level})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return s.Stages[slices.IndexFunc(s.Stages, func(s wire.Stage) bool { return s.Name == "register" })].Facts.Fingerprint
+	return s.Stages[slices.IndexFunc(s.Stages, func(s wire.Stage) bool { return s.Name == "register" })].Facts
 }
 
 func TestFingerprint_CoversOnlyTheSettingsThatShapeAModel(t *testing.T) {
@@ -25,6 +25,9 @@ func TestFingerprint_CoversOnlyTheSettingsThatShapeAModel(t *testing.T) {
 	data := func(keys string) string { return "data: {events: " + upload("a") + ", " + keys + "}\n" }
 	folds := func(digit string) string {
 		return "split: {file: " + upload(digit) + ", column: fold, test: 1, valid: 2}\n"
+	}
+	lookup := func(digit string) string {
+		return data("lookup: {file: " + upload(digit) + ", on: problem_id, take: [skill_id]}")
 	}
 	plain := data("")
 	for name, c := range map[string]struct {
@@ -41,23 +44,26 @@ func TestFingerprint_CoversOnlyTheSettingsThatShapeAModel(t *testing.T) {
 		"operations": {plain, plain + "fresh: true\npriority: 3\ngates: {auc: 0.6}\ndeploy: {replicas: 3}", false},
 		"log":        {plain, "data: {events: " + upload("b") + ", events_name: monday.csv}", false},
 		"folds":      {plain + folds("c"), plain + folds("d"), false},
+		"lookup":     {lookup("c"), lookup("d"), false},
 		"exclusions": {plain, data("exclude: [{item: q1, until: '2026-01-01T00:00:00Z'}]"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := fingerprintOf(t, file+c.a, wire.FeatureLevel)
-			b := fingerprintOf(t, file+c.b, wire.FeatureLevel)
+			a := registeredFacts(t, file+c.a, wire.FeatureLevel).Fingerprint
+			b := registeredFacts(t, file+c.b, wire.FeatureLevel).Fingerprint
 			if got := a != b; got != c.differs {
 				t.Errorf("fingerprints = %q and %q, want them to differ: %t", a, b, c.differs)
 			}
 		})
 	}
 
+	scheduled := registeredFacts(t, file+plain, wire.FeatureLevel)
 	for _, omitted := range []string{yearly, ", promote: true"} {
-		if got := fingerprintOf(t, strings.Replace(file, omitted, "", 1)+plain, wire.FeatureLevel); got != wire.NoFingerprint {
-			t.Errorf("fingerprint without %q = %q, want %q", omitted, got, wire.NoFingerprint)
+		got := registeredFacts(t, strings.Replace(file, omitted, "", 1)+plain, wire.FeatureLevel)
+		if got.Scheduled || !scheduled.Scheduled || got.Fingerprint != scheduled.Fingerprint {
+			t.Errorf("facts without %q = %+v, want the fingerprint of %+v, but unscheduled", omitted, got, scheduled)
 		}
 	}
-	if got := fingerprintOf(t, file+plain, featurelevel.HeldSettings-1); got != "" {
-		t.Errorf("fingerprint during an upgrade = %q, want it absent", got)
+	if got := registeredFacts(t, file+plain, featurelevel.HeldSettings-1); got.Fingerprint != "" || got.Scheduled {
+		t.Errorf("facts during an upgrade = %+v, want no fingerprint", got)
 	}
 }
