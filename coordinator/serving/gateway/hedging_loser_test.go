@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -50,4 +51,28 @@ func TestHedging_DoesNotBlameVersionForItsWorkersPause(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestHedging_StartsNoRoundAfterItsTimeLimit(t *testing.T) {
+	o := newFakeCluster(t, "")
+	o.deploy(Deployed{Model: "m", Routes: trafficRoutes(50, 50), Replicas: map[int][]string{1: {"w1:1/1"}, 2: {"w2:1/2"}}})
+	m := o.table.Load().models["m"]
+	silent := append(m.ofVersion(1).byLoad(0), m.ofVersion(2).byLoad(0)...)
+	synctest.Test(t, func(t *testing.T) {
+		var requests atomic.Int32
+		s := &replicaSearch{g: o.Gateway, name: "m", hedgeDelay: hedgeDelay, retryLimit: retryTime}
+		s.candidates = func() []*replica { return silent }
+		s.prepare = func(context.Context, *replica) (sendRequest, error) {
+			return func(ctx context.Context) (*replicaResponse, error) {
+				requests.Add(1)
+				sleep.For(ctx, replicaTimeout)
+				return nil, context.DeadlineExceeded
+			}, nil
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		if _, _, err := s.run(ctx); err == nil || requests.Load() != 2 {
+			t.Errorf("error = %v after %d requests, want a failure after one request to each replica", err, requests.Load())
+		}
+	})
 }
