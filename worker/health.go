@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane/support/sleep"
 	"cohort/kernels"
 	"cohort/worker/device"
+	"cohort/worker/stage"
 	"cohort/worker/task"
 )
 
@@ -188,5 +189,6 @@ func mayHaveCaused(work context.Context, t *runningTask, err error) bool {
 	if work.Err() != nil || t.a.Task.Granted.GPUs.First() != wire.NoGPU {
 		return false
 	}
-	return task.IsOutOfSpace(err) || errors.Is(err, syscall.EIO) || !stagekind.Of(t.a.Stage.Kind).FailsExternally
+	_, isCommand := errors.AsType[*stage.CommandError](err)
+	return task.IsOutOfSpace(err) || errors.Is(err, syscall.EIO) || !(isCommand || stagekind.Of(t.a.Stage.Kind).FailsExternally)
 }

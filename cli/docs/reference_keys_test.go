@@ -154,6 +154,9 @@ func writeKeys(b *strings.Builder, rows []keyRow) {
 
 // rowsOf returns the rows of a struct's keys, including nested keys.
 func (w keyWriter) rowsOf(prefix string, section reflect.Value) (rows []keyRow) {
+	if section.Kind() == reflect.Pointer { // an optional section has no defaults
+		section = reflect.Zero(section.Type().Elem())
+	}
 	for k := range section.NumField() {
 		rows = append(rows, w.rowsOfField(prefix, section, k)...)
 	}

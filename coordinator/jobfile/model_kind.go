@@ -137,8 +137,11 @@ func (m ModelSpec) Size(skills int64) ModelSize {
 }
 
 // WorkPerAnswer estimates the multiply-adds with which a replica reads one answer. It ignores the numbers of skills and items, so
-// retraining with the same settings does not change it.
+// retraining with the same settings does not change it. It is 0 for a script, whose work is unknown.
 func (m ModelSpec) WorkPerAnswer() int64 {
+	if m.Kind == Script {
+		return 0
+	}
 	const overhead = 1000 // for decoding and looking up the answer, which even a model without a network does
 	if work := m.Describe().Work; work != nil {
 		return overhead + work(m)

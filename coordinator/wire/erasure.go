@@ -83,6 +83,8 @@ type CurrentVersion struct {
 	// ReadingLevel is the feature level by whose rules the training data was read. It is absent if the version's extraction is lost,
 	// and in the certificates of releases before 1.31.
 	ReadingLevel int `json:"reading_level,omitempty"`
+	// ByScript means that a user's command has fitted the version. Only its number and its hash are then present.
+	ByScript bool `json:"by_script,omitempty"`
 	// OthersErased is the number of other students who were erased after the training. Reproducing the weights needs their answers.
 	OthersErased int `json:"others_erased,omitempty"`
 }

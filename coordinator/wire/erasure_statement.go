@@ -70,6 +70,9 @@ func (m *CleanedModel) describeVersions() (sentences []string) {
 	// The version may reuse hyperparameters that were tuned with the student's answers.
 	sentences = append(sentences, fmt.Sprintf("%s@%d is in production, and the cluster did not find the student in its training data.",
 		m.Model, m.Current.Version))
+	if m.Current.ByScript {
+		sentences = append(sentences, "A script has fitted it, so cohort cannot reproduce its weights.")
+	}
 	if m.Current.OthersErased > 0 {
 		sentences = append(sentences, "Reproducing its weights needs the answers of other students who were erased after its training.")
 	}

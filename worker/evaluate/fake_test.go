@@ -4,18 +4,26 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
+	"os"
 	"sync"
+	"syscall"
 	"testing"
 
 	"go.uber.org/goleak"
 
 	"cohort/coordinator/wire"
+	"cohort/worker/supervise"
 	"cohort/worker/task"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if supervise.Asked(os.Args) { // predictors run under a copy of this binary
+		syscall.Exit(supervise.Main(context.Background()))
+	}
+	goleak.VerifyTestMain(m)
+}
 
 // round is a group of training workers that all run in this process. It trains the models that the tests evaluate.
 type round struct {

@@ -141,9 +141,14 @@ func (s *scriptLogits) addRow(row int64, v *schema.Values) error {
 		s.invalid.add(row)
 		return nil
 	}
-	p = min(max(p, minProbability), 1-minProbability)
-	s.z[k] = float32(math.Log(p / (1 - p)))
+	s.z[k] = logitOf(p)
 	return nil
+}
+
+// logitOf returns the finite logit of a probability.
+func logitOf(p float64) float32 {
+	p = min(max(p, minProbability), 1-minProbability)
+	return float32(math.Log(p / (1 - p)))
 }
 
 // check returns an error unless each test answer has exactly one row, with a probability.

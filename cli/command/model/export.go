@@ -17,6 +17,7 @@ import (
 	"cohort/dkt/onnx"
 	"cohort/worker/model"
 	"cohort/worker/model/kinds"
+	"cohort/worker/model/scriptmodel"
 )
 
 func (p *program) modelExportCommand() *cli.Command {
@@ -32,7 +33,9 @@ takes a student's answers, with their skill and item names and timestamps. You c
 sequence, or one answer at a time together with the previous state. An ONNX export of a dkt model
 takes integers that each encode a skill and whether the answer was correct. A dkt model that uses
 difficulty or elapsed time cannot be exported to ONNX. See "cohort docs onnx" for the inputs, the
-outputs and a Python example.`
+outputs and a Python example.
+
+A script's model has no such formats. Its files are exported as NAME-VERSION.tar.`
 	return c
 }
 
@@ -48,6 +51,14 @@ func (p *program) exportModel(c *cli.Context) error {
 	if v.Starter && ending == "onnx" {
 		return fmt.Errorf("%s is the starter model, which has no ONNX export: its difficulties are live statistics in the cluster; "+
 			"export a trained version", modelref.RefOf(&v.ModelVersion))
+	}
+	if v.Predictor != nil {
+		if c.IsSet("format") {
+			return fmt.Errorf("%s is a script's model, whose network cohort does not know; omit --format to export its files",
+				modelref.RefOf(&v.ModelVersion))
+		}
+		write = exportedVersion.archive
+		ending = "tar"
 	}
 	r, err := verifyVersion(c.Context, api, &v.ModelVersion)
 	if err != nil {
@@ -96,6 +107,15 @@ func exporterFor(format string) (write func(exportedVersion, io.Writer) error, e
 
 func (e exportedVersion) safetensors(w io.Writer) error {
 	_, err := w.Write(e.weights)
+	return err
+}
+
+func (e exportedVersion) archive(w io.Writer) error {
+	p, _, err := checkpoint.ReadWeights(bytes.NewReader(e.weights))
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(scriptmodel.Archive(p))
 	return err
 }
 

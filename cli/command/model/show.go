@@ -128,13 +128,14 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 			{"notes", humanize.ValueOrDash(humanize.OneLine(v.Notes))},
 		}
 	}
+	network, training := describeTraining(m)
 	rows := [][]string{
 		{"version", modelref.RefOf(&v)},
 		{"stage", string(v.Stage)},
 		{"made", time.UnixMilli(v.Created).UTC().Format(time.RFC3339)},
 		{"job", humanize.ValueOrDash(v.Job)},
-		{"network", networkLine(m)},
-		{"training", fmt.Sprintf("%s, rate %s, batch %s, seed %d", m.Train.Optimizer, numberOrAuto(m.Train.LR), numberOrAuto(float64(m.Train.Batch)), m.Train.Seed)},
+		{"network", network},
+		{"training", training},
 		{"skills", fmt.Sprintf("%s, window %d", humanize.GroupDigits(len(m.Skills)), m.Window)},
 		{"weights_sha256", v.WeightsHash},
 		{"manifest", v.Manifest},
@@ -168,6 +169,15 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 		rows = append(rows, []string{"forgotten", forgotten})
 	}
 	return rows
+}
+
+// describeTraining returns the lines that describe a version's model, and how it was trained.
+func describeTraining(m wire.ModelManifest) (network, training string) {
+	if p := m.Spec.Predictor; p != nil {
+		return "script: " + strings.Join(p.Command, " "), "by the stage " + p.Stage
+	}
+	t := m.Train
+	return networkLine(m), fmt.Sprintf("%s, rate %s, batch %s, seed %d", t.Optimizer, numberOrAuto(t.LR), numberOrAuto(float64(t.Batch)), t.Seed)
 }
 
 // usedTrainSettings returns a version's training settings. If the manifest leaves the learning rate or the batch size to the

@@ -71,6 +71,10 @@ func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate,
 // trainAgain trains one model, and compares its weights with the certified ones.
 func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.CleanedModel, data string) (t retrainResult, err error) {
 	t = retrainResult{Model: m.Model, Version: m.Current.Version, Certified: m.Current.WeightsHash}
+	if m.Current.ByScript {
+		t.Text = "a script has fitted it, and cohort can repeat only the training of its own models"
+		return t, nil
+	}
 	spec, err := jobfile.ParseSpec("job file of the certificate", []byte(m.Current.JobFile))
 	if err != nil {
 		return t, err

@@ -29,6 +29,9 @@ func checkScoredModel(v *state.View, spec jobfile.Spec) error {
 	switch {
 	case !ok:
 		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("score.model: %s does not exist or has no version in production: list the models with \"cohort model list\"", spec.Score.Model)}
+	case version.Predictor != nil:
+		return service.Conflict("score.model: %s@%d is a script's model, and only built-in models compute scores in batches",
+			version.Model, version.Version)
 	case !version.HasWeights():
 		return service.Conflict("score.model: %s@%d has no weights, because it is external or was trained on an erased student: use another version",
 			version.Model, version.Version)

@@ -9,7 +9,7 @@ import (
 // divideIfLarge turns a stage with MaxTasks into an elastic stage, if its dataset is large enough. The size is not known until the
 // stage is ready.
 func (t *tx) divideIfLarge(s *wire.Stage) {
-	if s.MaxTasks <= s.Tasks || !t.view().ReadsLargeDataset(s) {
+	if s.MaxTasks <= s.Tasks || s.RunsPredictor() || !t.view().ReadsLargeDataset(s) {
 		return
 	}
 	t.putTasks(s, s.Tasks, s.MaxTasks)

@@ -138,6 +138,7 @@ func (t *tx) makeReady(job, name string) {
 	keyed := t.resolveInputs(&s)
 	t.chooseAnswers(&s)
 	t.prepareScoring(&s)
+	t.prepareBaseline(&s)
 	t.divideIfLarge(&s)
 	// A stage with version 0 is never cached. A stage that reads a source gets its key later, in putPlan.
 	if s.Version > 0 && !readsSource(&s) {

@@ -169,7 +169,7 @@ func describeWorker(s *wire.Stage) string {
 	}
 	worker := "a worker"
 	with := " with "
-	if stagekind.Of(s.Kind).NeedsPermission {
+	if stagekind.Of(s.Kind).NeedsPermission || s.Predictor != nil {
 		worker = "a worker that allows exec stages"
 		with = ", with "
 	}

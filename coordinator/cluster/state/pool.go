@@ -17,7 +17,7 @@ func (v *View) NodesIn(w *Watch, pool string) []*wire.Node {
 func (v *View) NodesFor(w *Watch, s *wire.Stage) []*wire.Node { return v.NodesIn(w, v.poolOf(s)) }
 
 func (v *View) poolOf(s *wire.Stage) string {
-	if j, ok := v.Job(nil, s.Job); ok {
+	if j, ok := v.Job(nil, s.Job); ok && !s.LeavesPool {
 		return j.Pool
 	}
 	return ""

@@ -39,9 +39,13 @@ const signature = `signature:
 const starterNotice = "This version is the starter model. It has no weights and no ONNX export, so MLflow cannot load it.\n" +
 	"For predictions, call its deployment.\n"
 
+// scriptNotice is the only file of a script's version.
+const scriptNotice = "A script has fitted this version. It has no ONNX export, so MLflow cannot load it.\n" +
+	"For predictions, call its deployment. For its files, run \"cohort model export\".\n"
+
 // modelFiles lists the files in a version's directory. A trained version is an MLflow model of the python_function flavour.
 func modelFiles(version *wire.ModelVersion) []string {
-	if version.Starter {
+	if version.Starter || version.Predictor != nil {
 		return []string{"README.txt"}
 	}
 	return []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"}
@@ -110,7 +114,11 @@ func (s *server) downloadModelFile(w http.ResponseWriter, r *http.Request, versi
 	case "requirements.txt":
 		content.WriteString("numpy\nonnxruntime\npandas\n")
 	case "README.txt":
-		content.WriteString(starterNotice)
+		notice := starterNotice
+		if version.Predictor != nil {
+			notice = scriptNotice
+		}
+		content.WriteString(notice)
 	case "model.onnx":
 		if err := s.export(r.Context(), &content, version); err != nil {
 			return err

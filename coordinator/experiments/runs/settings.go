@@ -46,7 +46,7 @@ func SettingsOf(j *wire.Job, result wire.JobResult) Settings {
 		delete(stored, "train.patience")
 	}
 	if spec.HasScriptModel() {
-		deleteSections(stored, jobfile.BuiltinModelKeys())
+		deleteSections(stored, spec.RefusedScriptKeys())
 	}
 	return Settings{Stored: stored, Effective: effectiveSettings(spec, result), used: spec, submitted: submitted}
 }

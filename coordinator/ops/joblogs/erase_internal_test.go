@@ -63,7 +63,7 @@ func newErasedNode(t *testing.T, level int) *Node {
 	applyCommand(t, n.State, wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "j"}, Stages: stages})
 	appendLines(t, n, "j/exec/0", "out | grace")
 	appendLines(t, n, "j/import/0", "imported file=grace.csv")
-	appendLines(t, n, "j/validate/0", "9 rows", "  left out: grace.png")
+	appendLines(t, n, "j/validate/0", "9 rows", "out | as from a predictor", "  left out: grace.png")
 	appendLines(t, n, "deleted/exec/0", "out | grace")
 	students := []wire.ForgottenStudent{{ID: "hash", Salt: []byte("salt")}}
 	applyCommand(t, n.State, wire.CmdForgetStudents, wire.ForgetStudents{Students: students})

@@ -20,6 +20,13 @@ func (b *builder) fingerprintOf(spec jobfile.Spec) string {
 	shaping.Data.Lookup.FileName = ""
 	shaping.Data.Exclude = nil
 	shaping.Data.Shards = 0
+	if p := spec.Model.Predictor; p != nil {
+		shaping.Model.Predictor = &jobfile.PredictorSpec{Stage: p.Stage, Command: p.Command}
+	}
+	for _, n := range fittingCommands(spec) {
+		command := jobfile.ExecSpec{Command: n.Exec.Command, Env: n.Exec.Env, Inputs: n.Exec.Inputs, Outputs: n.Exec.Outputs}
+		shaping.Stages = append(shaping.Stages, jobfile.GraphNode{Name: n.Name, Exec: command})
+	}
 	text, err := shaping.Text()
 	b.addError(err)
 	return hashJobFile(text)[:fingerprintDigits]

@@ -35,6 +35,8 @@ type Traffic struct {
 	Course wire.CourseSettings // of the versions that Register creates
 	seen   string
 	Story  []string
+
+	Predictor *wire.Predictor // of the versions that Register creates
 }
 
 // NewTraffic returns a cluster with the nodes n1 and n2, and the given number of registered versions.
@@ -86,7 +88,7 @@ func (h *Traffic) Register(model, job, weights string, auc float64) {
 		Candidate: weights, BaselineWeights: s.Resolved["production"], Quality: wire.QualityPassed,
 		Of: wire.Measures{AUC: auc, Accuracy: 0.75}, Gain: 0.02, GainLow: 0.01, GainHigh: 0.03,
 	}
-	v := &wire.ModelVersion{Model: model, Manifest: "m" + weights, Weights: weights, Key: h.Public.ID}
+	v := &wire.ModelVersion{Model: model, Manifest: "m" + weights, Weights: weights, Key: h.Public.ID, Predictor: h.Predictor}
 	v.Signature = ed25519.Sign(h.Key, wire.SignedText(v.Manifest))
 	for stage, result := range map[string]wire.TaskResult{"evaluate": {Evaluation: e}} {
 		h.Finishes(job, stage, result)

@@ -122,7 +122,10 @@ func (g *Gateway) compareWork(ctx context.Context, m *model) {
 	}
 	m.sample.mu.Lock()
 	defer m.sample.mu.Unlock()
-	m.sample.work = float64(candidate) / float64(baseline)
+	m.sample.work = 1 // if the work of either version is unknown, only their latency counts
+	if candidate > 0 && baseline > 0 {
+		m.sample.work = float64(candidate) / float64(baseline)
+	}
 }
 
 // runLatencySamples repeats slow requests until ctx ends.

@@ -57,6 +57,18 @@ func TestCompareWork_TriesAgainUntilBothShapesAreKnown(t *testing.T) {
 	}
 }
 
+func TestCompareWork_TreatsUnknownWorkAsEqual(t *testing.T) {
+	o := newFakeCluster(t, "")
+	o.deployTrial(newFake(t), newFake(t))
+	o.attempt("ann", "1", "s1", true)
+	other := &Gateway{Config: Config{Logger: o.Logger}}
+	other.WorkPerAnswer = func(_ context.Context, _ string, version int) (int64, error) { return int64(version-1) * 1000, nil }
+	other.compareWork(t.Context(), o.table.Load().models["m"])
+	if got := o.Live("m")[2].RelativeWork; got != 1 {
+		t.Errorf("work relative to a script = %g, want 1", got)
+	}
+}
+
 func TestRepetition_BypassesCachesAndStatistics(t *testing.T) {
 	o := newFakeCluster(t, "")
 	baseline := newFake(t)
