@@ -36,6 +36,16 @@ with mlflow.start_run(run_name="own"):
     mlflow.log_input(mlflow.data.from_pandas(answers, name="answers", digest=os.environ["COHORT_DATASET"][:12]))
     mlflow.log_metric("test_auc", 0.5)
 """
+PREDICTOR_WITHOUT_TORCH = """
+import json, sys
+
+if sys.argv[1] == "fit":
+    open("model.pt", "w").close()
+    sys.exit()
+for line in sys.stdin:
+    means = [((sum(r["answers"]["correct"]) + 1) / (len(r["answers"]["correct"]) + 2), r) for r in json.loads(line)]
+    print(json.dumps({"p": [[mean] * len(r["questions"]["skill"]) for mean, r in means]}), flush=True)
+"""
 REAL_LOGS = {
     "assist2009_events.csv.gz": {"time": "order_id"},
     "algebra2005_events.csv.gz": {"time": "time", "order": "row"},
@@ -169,6 +179,14 @@ class ExportTest(unittest.TestCase):
     def test_guide_loads_the_features(self) -> None:
         printed = self.follow_guide((DOCS / "exports.md").read_text(), {})
         self.assertIn("500 students", printed.splitlines())
+
+    def test_guide_serves_a_predictor_beside_a_canary(self) -> None:
+        self.run_code("cohort data simulate events.csv --students 500")
+        page = (DOCS / "predictors.md").read_text()
+        page = page.replace("register: {", "gates: {auc: 0.5, accuracy: 0}\nregister: {")  # the stand-in is weak
+        printed = self.follow_guide(page, {"lstm.py": PREDICTOR_WITHOUT_TORCH})
+        self.assertRegex(printed, r"algebra@2 +10 %")
+        self.assertRegex(printed, r"algebra@1 +90 %")
 
     def test_guide_compares_a_script_on_the_same_answers(self) -> None:
         self.run_code("cohort data simulate events.csv --students 500")
