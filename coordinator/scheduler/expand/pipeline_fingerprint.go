@@ -19,6 +19,10 @@ func (b *builder) fingerprintOf(spec jobfile.Spec) string {
 	shaping.Data.Lookup.File = ""
 	shaping.Data.Lookup.FileName = ""
 	shaping.Data.Exclude = nil
+	shaping.Data.Filter = nil
+	for _, f := range spec.Data.Filter { // viewers see the fingerprint, and could guess a value that is a student's ID
+		shaping.Data.Filter = append(shaping.Data.Filter, jobfile.FilterSpec{Column: f.Column})
+	}
 	shaping.Data.Shards = 0
 	if p := spec.Model.Predictor; p != nil {
 		shaping.Model.Predictor = &jobfile.PredictorSpec{Stage: p.Stage, Command: p.Command}
