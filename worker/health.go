@@ -190,5 +190,6 @@ func mayHaveCaused(work context.Context, t *runningTask, err error) bool {
 		return false
 	}
 	_, isCommand := errors.AsType[*stage.CommandError](err)
-	return task.IsOutOfSpace(err) || errors.Is(err, syscall.EIO) || !(isCommand || stagekind.Of(t.a.Stage.Kind).FailsExternally)
+	isExternal := isCommand || stagekind.Of(t.a.Stage.Kind).FailsExternally
+	return task.IsOutOfSpace(err) || errors.Is(err, syscall.EIO) || !isExternal
 }

@@ -2,7 +2,8 @@
 
 Usage: python3 predictor.py COHORT EVENTS.csv[.gz] [SCRIPT]
 
-It needs Linux, torch, pandas, pyarrow and mlflow. EVENTS has the columns of ASSISTments 2009. SCRIPT replaces the manual's.
+It needs Linux, torch, pandas, pyarrow and mlflow. EVENTS has the columns of ASSISTments 2009.
+SCRIPT replaces the manual's.
 """
 
 import contextlib
@@ -17,6 +18,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 import mlflow
@@ -105,10 +107,10 @@ def compare(cohort: tuple[int, int], log: pd.DataFrame) -> None:
         ("/invocations", {"inputs": [{"skills": h["skill_id"].tolist(), "correct": h["correct"].tolist()}]})
         for h in histories
     ]
-    with server("env", "OMP_NUM_THREADS=1", *"mlflow models serve -m saved --env-manager local -p PORT".split()) as peer:
+    serve = ["mlflow", "models", "serve", "-m", "saved", "--env-manager", "local", "-p", "PORT"]
+    with server("env", "OMP_NUM_THREADS=1", *serve) as peer:
         rounds = [
-            [measure(pid, lambda port=port: post_all(port, requests)) for pid, port in (cohort, peer)]
-            for _ in range(ROUNDS + 1)
+            [measure(pid, partial(post_all, port, requests)) for pid, port in (cohort, peer)] for _ in range(ROUNDS + 1)
         ][1:]
     for k, name in enumerate(("cohort", "mlflow")):
         print(f"/invocations, {name}, CPU ms:", summarize([1000 * r[k] / len(requests) for r in rounds]))
@@ -134,7 +136,7 @@ def main(binary: str, events: str, script: str = "") -> None:
             run("job", "download", "algebra", "fit")
             log = log.dropna(subset="skill_id")
             attempts: list[tuple[str, object]] = [
-                (f"/v1/students/{a.user_id}/attempts", {"id": str(a.Index), "skill": a.skill_id, "correct": a.correct > 0})
+                (f"/v1/students/{a.user_id}/attempts", {"id": str(a.Index), "skill": a.skill_id, "correct": True})
                 for a in log.sample(STUDENTS, random_state=1).itertuples()
             ]
             print("attempt, CPU ms:", 1000 * measure(pid, lambda: post_all(port, attempts)) / len(attempts))

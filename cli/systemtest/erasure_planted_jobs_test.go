@@ -53,6 +53,27 @@ stages:
 - {name: fail, kind: exec, retries: -1, exec: {command: [sh, -c, 'cat in >&2; exit 3'], inputs: [{name: in, from: tidy/twice.csv}]}}
 `
 
+// plantedPredictor keeps all its training answers as its model, and prints them.
+const plantedPredictor = `name: own
+kind: pipeline
+data: {events: %q}
+model:
+  kind: script
+  predictor:
+    stage: fit
+    command:
+    - sh
+    - -c
+    - |
+      cat model; exec python3 -c 'import json, sys
+      for line in sys.stdin:
+          print(json.dumps({"p": [[0.5] * len(r["questions"]["skill"]) for r in json.loads(line)]}), flush=True)'
+stages:
+- {name: fit, kind: exec, exec: {command: [sh, -c, 'cp a.csv model'], inputs: [{name: a.csv, from: validate/answers}], outputs: [model]}}
+register: {model: own}
+gates: {auc: 0.01, accuracy: 0, improvement: 0}
+`
+
 // plantInModels runs the jobs that train, score and serve. The student is in their log, fold file, lookup file and attempts.
 func (c *plantedCluster) plantInModels() {
 	log, folds := exportedLog(c.student)
@@ -70,6 +91,7 @@ func (c *plantedCluster) plantInModels() {
 	c.runJob(0, plantedCourse, lookup)
 	c.runJob(0, `{name: young, kind: pipeline, data: {events: %q}, model: {kind: rekt}, train: {epochs: 1},
   register: {model: young, promote: true, starter: true}}`, events)
+	c.runJob(0, plantedPredictor, events)
 	c.runJob(0, "{name: scored, kind: score, score: {model: dkt}, data: {events: %q}}", events)
 	if got := c.get(c.admin, "/v1/students/"+c.student+"?model=course"); !strings.Contains(string(got), "k0") {
 		c.t.Fatalf("knowledge state = %s, want the skill k0", got)

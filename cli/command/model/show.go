@@ -177,7 +177,8 @@ func describeTraining(m wire.ModelManifest) (network, training string) {
 		return "script: " + strings.Join(p.Command, " "), "by the stage " + p.Stage
 	}
 	t := m.Train
-	return networkLine(m), fmt.Sprintf("%s, rate %s, batch %s, seed %d", t.Optimizer, numberOrAuto(t.LR), numberOrAuto(float64(t.Batch)), t.Seed)
+	training = fmt.Sprintf("%s, rate %s, batch %s, seed %d", t.Optimizer, numberOrAuto(t.LR), numberOrAuto(float64(t.Batch)), t.Seed)
+	return networkLine(m), training
 }
 
 // usedTrainSettings returns a version's training settings. If the manifest leaves the learning rate or the batch size to the

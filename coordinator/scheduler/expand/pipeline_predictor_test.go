@@ -27,7 +27,8 @@ stages:
     exec:
       command: [fit]
       cores: 2
-      inputs: [{name: a.csv, from: validate/answers}, {name: texts, from: fetch/texts}, {name: code, from: 'sha256:`+strings.Repeat("b", 64)+`'}]
+      inputs: [{name: a.csv, from: validate/answers}, {name: texts, from: fetch/texts},
+        {name: code, from: 'sha256:`+strings.Repeat("b", 64)+`'}]
       outputs: [m]
 `, "HASH", strings.Repeat("a", 64))
 

@@ -72,7 +72,8 @@ func TestBefore_HidesTheOutcomeAndTheResponseTime(t *testing.T) {
 		{Name: "c", Right: true, Simultaneous: true, Elapsed: 9, Asked: 1_200_999},
 	}
 	p := &fakePredictor{}
-	if _, err := scriptmodel.Predict(t.Context(), p, []scriptmodel.Request{scriptmodel.Before(history, 4, 2)}, scriptmodel.TestTimeout); err != nil {
+	requests := []scriptmodel.Request{scriptmodel.Before(history, 4, 2)}
+	if _, err := scriptmodel.Predict(t.Context(), p, requests, scriptmodel.TestTimeout); err != nil {
 		t.Fatal(err)
 	}
 	want := `[{"answers":{"skill":["a","b"],"item":[null,"q"],"correct":[0,1],"time_ms":[null,1000],"elapsed_ms":[null,7]},` +
