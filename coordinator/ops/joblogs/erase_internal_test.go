@@ -126,7 +126,7 @@ func TestFollowErasures_ReplacesStreamAfterUpgrade(t *testing.T) {
 	if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeNoLeader {
 		t.Errorf("error before the upgrade = %v, want the code %v", err, wire.CodeNoLeader)
 	}
-	want := []string{"out | grace", "imported file=grace.csv", "9 rows", "  left out: grace.png"}
+	want := []string{"out | grace", "imported file=grace.csv", "9 rows", "out | as from a predictor", "  left out: grace.png"}
 	if diff := cmp.Diff(want, readTexts(t, n, "j")); diff != "" {
 		t.Errorf("log before the upgrade (-want +got):\n%s", diff)
 	}
