@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/scheduler/rollout"
 	"cohort/coordinator/scheduler/schedulertest"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func broken(version int) wire.LiveStats {
@@ -216,10 +217,10 @@ func TestRollout_StopsVersionThatNeverBecomesReady(t *testing.T) {
 17m22s | live | 100% v1 | 1 jobs | version 2: replica serve2/serve/0 failed 1 times: boom`)
 }
 
-// An operator may promote another version in the registry while a canary runs. The canary must then be rolled back,
+// Until an upgrade is finished, an operator may promote another version while a canary runs. The canary must then be rolled back,
 // because it was not evaluated against the new production version.
 func TestRollout_RollsBackCanaryIfProductionVersionChanges(t *testing.T) {
-	h := schedulertest.NewTraffic(t, 1)
+	h := schedulertest.NewTrafficAtLevel(t, featurelevel.ProtectedRollouts-1, 1)
 	h.Start(1, schedulertest.SpecOf("canary"))
 	h.Pass(time.Minute)
 	h.Version(2)

@@ -42,7 +42,13 @@ type Traffic struct {
 // NewTraffic returns a cluster with the nodes n1 and n2, and the given number of registered versions.
 func NewTraffic(t rapid.TB, versions int) *Traffic {
 	t.Helper()
-	h := &Traffic{Cluster: NewCluster(t), begin: Noon, Live: map[int]wire.LiveStats{}, Stuck: map[int]bool{}}
+	return NewTrafficAtLevel(t, wire.FeatureLevel, versions)
+}
+
+// NewTrafficAtLevel is like NewTraffic, for a test whose subject is a feature level.
+func NewTrafficAtLevel(t rapid.TB, level, versions int) *Traffic {
+	t.Helper()
+	h := &Traffic{Cluster: NewClusterAtLevel(t, level), begin: Noon, Live: map[int]wire.LiveStats{}, Stuck: map[int]bool{}}
 	h.Now = Noon
 	h.Key = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{7}, ed25519.SeedSize))
 	public := h.Key.Public().(ed25519.PublicKey)
