@@ -138,3 +138,11 @@ func TestStep_IsBusyWhileASilentPredictorRestarts(t *testing.T) {
 		}
 	})
 }
+
+func TestStep_IsBusyIfThePredictorHasEndedWhileIdle(t *testing.T) {
+	p := &fakePredictor{isStopped: true, mayStart: make(chan struct{})}
+	defer close(p.mayStart)
+	if _, err := open(t, p).Step(t.Context(), nil, 0, make([]model.Answer, 1), model.Questions{}); !errors.Is(err, batch.ErrBusy) {
+		t.Errorf("error = %v, want %v, so that another replica gets the call", err, batch.ErrBusy)
+	}
+}

@@ -82,17 +82,24 @@ func (s *sharedProcess) predictLine(ctx context.Context, requests []Request) ([]
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	found, err := Predict(s.life, p, requests, servingTimeout) //nolint:contextcheck // see life
-	if p.IsRunning() {
-		s.idle <- p
-	} else {
-		s.isRestarting.Store(true)
-		go s.restart(p)
+	defer s.release(p)
+	if !p.IsRunning() { // it has ended while it was idle, through no fault of this call
+		return nil, batch.ErrBusy
 	}
+	found, err := Predict(s.life, p, requests, servingTimeout) //nolint:contextcheck // see life
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errPredictor, err)
 	}
 	return found, nil
+}
+
+func (s *sharedProcess) release(p model.Predictor) {
+	if p.IsRunning() {
+		s.idle <- p
+		return
+	}
+	s.isRestarting.Store(true)
+	go s.restart(p)
 }
 
 // restart makes the predictor idle again once it has passed the probes. Gateways use other replicas meanwhile.
