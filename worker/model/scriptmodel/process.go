@@ -38,7 +38,7 @@ type sharedProcess struct {
 	isRestarting atomic.Bool
 }
 
-func share(m model.Stored) *sharedProcess {
+func newSharedProcess(m model.Stored) *sharedProcess {
 	s := &sharedProcess{idle: make(chan model.Predictor, 1), skills: m.Info.Skills, maxQueue: m.Queue}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.idle <- m.Predictor
