@@ -162,6 +162,18 @@ func TestRun_ChecksCoverageOnlyIfItIsComplete(t *testing.T) {
 	}
 }
 
+func TestSelectSuites_RunsRaceAloneOnlyForARelease(t *testing.T) {
+	for tier, want := range map[tiertest.Tier]lane{tiertest.Commit: busy, tiertest.Release: alone} {
+		got, err := selectSuites(allSuites(), tier, []string{"race"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got[0].lane != want {
+			t.Errorf("lane in the tier %s = %d, want %d", tier, got[0].lane, want)
+		}
+	}
+}
+
 func TestSelectSuites_SelectsByTier(t *testing.T) {
 	all := []suite{{name: "both", soakEnv: "N=9", lane: busy}, {name: "sweep", soakOnly: true}}
 	if got, _ := selectSuites(all, tiertest.Commit, nil); len(got) != 1 || !slices.Equal(got[0].env, []string{"RAPID_SEED=1"}) {

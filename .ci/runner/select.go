@@ -31,6 +31,9 @@ func selectSuites(all []suite, tier tiertest.Tier, names []string) ([]suite, err
 		case tiertest.Commit:
 			s.env = []string{"RAPID_SEED=1"} // fixes the inputs of property tests, as seedtest does for the others
 		case tiertest.Release: // the tests themselves add their repetitions
+			if s.aloneInRelease {
+				s.lane = alone
+			}
 		case tiertest.Soak:
 			s.env = strings.Fields(s.soakEnv)
 			s.lane = alone // measurements need a quiet machine
