@@ -67,14 +67,22 @@ func DataOf(p *session.Session, c *cli.Context, path string) (jobfile.DataSpec, 
 		return s, err
 	}
 	header := found.Header
+	// Formats and layouts are recognised without --set, which changes one key of their mapping and keeps the others.
+	recognise := func(header []string) jobfile.Columns {
+		return detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { setFlagColumns(c, columns) })
+	}
 	guess := func(header []string) jobfile.Columns {
-		return detect.GuessOtherColumns(header, func(columns *jobfile.Columns) { SetColumns(c, columns) })
+		columns := recognise(header)
+		SetColumns(c, &columns)
+		return columns
 	}
 	if err := decode.CheckGuess(log, header, guess); err != nil {
 		return s, err
 	}
-	s.Columns = guess(header)
+	s.Columns = recognise(header)
 	refineActivityColumns(c, path, log, header, &s.Columns)
+	mayHoldLists := checkDetected(s, found) != nil
+	SetColumns(c, &s.Columns)
 	isMatrix := IsGiven(c, "student") && s.Columns.Correct.Column == "" && detect.WideHint(header) != ""
 	if wide, ok := detect.GuessWide(header); ok || isMatrix || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
 		s.Layout = jobfile.Wide
@@ -86,7 +94,7 @@ func DataOf(p *session.Session, c *cli.Context, path string) (jobfile.DataSpec, 
 		s.Columns.Student = table.GuessStudent(c.Context, log, header, s.Columns)
 	}
 	SetColumns(c, &s.Columns)
-	if s.Layout == "" && checkDetected(s, found) != nil {
+	if s.Layout == "" && mayHoldLists {
 		guessSequences(c, log, header, &s)
 	}
 	detectScores(p, c, log, header, &s)

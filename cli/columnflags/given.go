@@ -19,6 +19,15 @@ func columnFields(c *jobfile.Columns) []columnField {
 	return []columnField{{"student", &c.Student}, {"item", &c.Item}, {"skill", &c.Skill}, {"correct", &c.Correct.Column}, {"time", &c.Time}}
 }
 
+// setFlagColumns sets the columns that the user has chosen with a flag.
+func setFlagColumns(c *cli.Context, columns *jobfile.Columns) {
+	for _, f := range columnFields(columns) {
+		if c.IsSet(f.flag) {
+			*f.column = c.String(f.flag)
+		}
+	}
+}
+
 // givenColumns returns the columns that the user has chosen with a flag or with --set, by the flag's name.
 func givenColumns(c *cli.Context) map[string]string {
 	const unset = "(not given) "
@@ -26,10 +35,8 @@ func givenColumns(c *cli.Context) map[string]string {
 	data.Events = preflight.NeutralName
 	for _, f := range columnFields(&data.Columns) {
 		*f.column = unset + f.flag
-		if c.IsSet(f.flag) {
-			*f.column = c.String(f.flag)
-		}
 	}
+	setFlagColumns(c, &data.Columns)
 	if overridden, err := withDataOverrides(c, data); err == nil { // WithOverrides reports invalid settings
 		data = overridden
 	}

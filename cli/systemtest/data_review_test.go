@@ -68,6 +68,37 @@ func TestDataImport_TakesColumnsFromSetAsFromFlags(t *testing.T) {
 	}
 }
 
+func TestDataImport_KeepsARecognisedFormatBesideSet(t *testing.T) {
+	t.Parallel()
+	lists := write(t, "lists.csv", "user_id,questions,responses,timestamps\nann,\"1,2,1\",\"1,0,1\",\"5,6,7\"\n")
+	tags := write(t, "tags.csv", "questions,tags\n1,add\n2,sub\n")
+	for _, tc := range []struct {
+		log, want string
+		sets      []string
+	}{
+		{
+			log: "testdata/presets/kddcup2010/algebra_2005_2006_train.txt", want: "item: Problem Name + Step Name",
+			sets: []string{"data.columns.correct=Correct First Attempt", "data.columns.time=First Transaction Time"},
+		},
+		{
+			log: lists, want: "layout: sequences",
+			sets: []string{
+				"data.columns.correct=responses", "data.columns.time=timestamps", "data.columns.skill=tags",
+				"data.lookup={file: " + tags + ", on: questions, take: [tags]}",
+			},
+		},
+	} {
+		args := []string{"data", "import", "--preview", tc.log}
+		for _, set := range tc.sets {
+			args = append(args, "--set", set)
+		}
+		o := cohort(t, "", unreachable, args...)
+		if !strings.Contains(o.out, tc.want) {
+			t.Errorf("%s: got %q, want %q in the mapping", tc.log, o.out+o.err, tc.want)
+		}
+	}
+}
+
 func TestDataImport_WarnsOfSpellingsOfAStudent(t *testing.T) {
 	t.Parallel()
 	o := cohort(t, "", unreachable, "data", "import", "--preview", write(t, "log.csv", "student,skill,correct,time\nann,a,1,1\nann.,a,0,2\nａｎｎ,a,1,3\n"))

@@ -13,7 +13,7 @@ import (
 )
 
 // Piece is one of several consecutive pieces of a stream, which can be written independently. Their concatenation has the bytes
-// that Write or WriteWithIDs writes.
+// of the stream in one piece.
 type Piece struct {
 	Index, Count int
 	Answers      int // in the whole stream; not needed if Count is 1
