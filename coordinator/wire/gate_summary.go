@@ -62,6 +62,8 @@ func (e *Evaluation) explainUncheckedGate(name string) string {
 		return "no group was measured"
 	case name == "quality" && e.Quality == "":
 		return "the data was not checked"
+	case name == "comparison" && e.Overlap != nil && e.Overlap.Cause == OverlapBroken:
+		return "the predictor of " + baselineOf(*e) + " cannot run"
 	case name == "comparison":
 		return baselineOf(*e) + " may have been trained on the test answers"
 	}

@@ -34,6 +34,14 @@ func TestGateSummaries_NameGateValueAndThreshold(t *testing.T) {
 	}
 }
 
+func TestGateSummaries_NameABrokenPredictorInProduction(t *testing.T) {
+	t.Parallel()
+	e := wire.Evaluation{Baseline: 4, Overlap: &wire.Overlap{Cause: wire.OverlapBroken}, Gates: []wire.GateResult{{Name: "comparison"}}}
+	if got, want := e.SummarizeFailedGates(), "comparison did not run: the predictor of version 4 cannot run"; got != want {
+		t.Errorf("summary = %q, want %q", got, want)
+	}
+}
+
 func TestGateSummaries_MarkGatesThatPassWithoutRunning(t *testing.T) {
 	t.Parallel()
 	e := wire.Evaluation{Of: wire.Measures{AUC: 0.55}, Segments: []wire.Segment{{Name: wire.FirstAnswers}}}
