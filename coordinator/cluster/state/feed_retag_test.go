@@ -19,7 +19,7 @@ func TestRegister_ComparesOnlyAnotherJobsOwnDataWithTheSchedules(t *testing.T) {
 	}{
 		"other columns":         {level: featurelevel.RetaggedVersions, run: experiment, isCompared: true},
 		"the schedule's source": {level: featurelevel.RetaggedVersions, run: fedRun{id: "try-1", experiment: true}},
-		"a scheduled run":       {level: featurelevel.RetaggedVersions, run: fedRun{id: "weekly-2", keys: tagged}},
+		"a scheduled run":       {level: featurelevel.RetaggedVersions, run: fedRun{id: "weekly-2"}},
 		"no schedule":           {level: featurelevel.RetaggedVersions, run: experiment, unscheduled: true},
 		"an earlier level":      {level: featurelevel.RetaggedVersions - 1, run: experiment},
 	} {
@@ -48,6 +48,23 @@ func TestRegister_ComparesOnlyAnotherJobsOwnDataWithTheSchedules(t *testing.T) {
 				t.Errorf("newer data waits because %q, want the skills as the reason", got)
 			}
 		})
+	}
+}
+
+func TestRegister_ComparesASchedulesEditedColumnsWithThoseOfProduction(t *testing.T) {
+	l := registryAt(t, featurelevel.RetaggedVersions)
+	l.runFed(fedRun{id: "weekly-1"})
+	l.forceInTurn(1)
+	l.scheduleOnly("weekly")
+	compared := l.registerRetagged(fedRun{id: "weekly-2", keys: "data: {columns: {skill: kc}}"})
+
+	production, _ := l.s.Read().Version(nil, rasch, 1)
+	if compared == nil || compared.IDColumns != production.IDColumns {
+		t.Fatalf("the register stage compares with %+v, want the columns %q", compared, production.IDColumns)
+	}
+	edited, _ := l.s.Read().Version(nil, rasch, 2)
+	if got := l.s.Read().HistoryStatus(nil, edited, nil).Waiting; got != "" {
+		t.Errorf("newer data waits because %q, want the edited version to read it", got)
 	}
 }
 

@@ -23,13 +23,14 @@ func (t *tx) fingerprintOf(version *wire.ModelVersion) (fingerprint string, isSc
 }
 
 // withdrawsSettings reports whether a rollback replaces a schedule's settings with settings that are known to differ. restored may be nil.
-// Another job's version must be able to read the schedule's answers, or else the block would freeze the students' histories.
+// A block freezes the students' histories if the restored version cannot read the schedule's answers. That is accepted only for a
+// re-tagging in the schedule's file, which its owner can undo.
 func withdrawsSettings(withdrawn, restored *wire.ModelVersion) bool {
 	if !withdrawn.Scheduled || restored == nil || restored.Fingerprint == "" || restored.Fingerprint == withdrawn.Fingerprint {
 		return false
 	}
 	fed := wire.FedDataset{Course: withdrawn.Course, IDColumns: withdrawn.IDColumns}
-	return restored.Scheduled || fed.Fits(restored)
+	return fed.Fits(restored) || (restored.Scheduled && withdrawn.Retags != "")
 }
 
 // liftHolds lets pipelines release the settings of a version again. The rolled-back versions stay blocked.

@@ -24,6 +24,9 @@ func (l *log) runWithSettings(fingerprint string, replaces int) int {
 	stages := l.lifeOf(job)
 	fingerprint, isUnscheduled := strings.CutPrefix(fingerprint, unscheduled)
 	stages[1].Facts = &wire.RunFacts{Pipeline: "weekly", Model: rasch, Fingerprint: fingerprint, Scheduled: !isUnscheduled}
+	if strings.HasSuffix(fingerprint, "column") {
+		stages[1].Facts.IDColumns = fingerprint
+	}
 	if strings.HasSuffix(fingerprint, "course") {
 		course := wire.CourseSettings{Course: "algebra"}
 		stages[1].Settings = settingsOf(l.t, wire.RegisterSettings{Name: rasch, Evaluation: "evaluate", CourseSettings: course})
@@ -39,6 +42,9 @@ func (l *log) runWithSettings(fingerprint string, replaces int) int {
 	l.must(wire.CmdTaskResult, wire.TaskResult{Task: job + "/evaluate/0", Token: l.place(false, on(job+"/evaluate/0", "a")), Evaluation: e})
 	v := signed(job)
 	v.WeightsHash = "numbers of " + job
+	if strings.HasPrefix(fingerprint, "re-tagged") {
+		v.Retags = "old column"
+	}
 	l.must(wire.CmdTaskResult, wire.TaskResult{
 		Task: job + "/register/0", Token: l.place(false, on(job+"/register/0", "a")),
 		Version: v, Outputs: map[string]string{"manifest": v.Manifest},
@@ -71,6 +77,8 @@ func TestRollback_BlocksOnlySettingsThatAUserHasWithdrawn(t *testing.T) {
 		"no schedule before":       {unscheduled + "old", "new", "ana", true},
 		"a staged release before":  {unscheduled + "new", "new", "ana", false},
 		"a first course":           {unscheduled + "old", "new course", "ana", false},
+		"a renamed column":         {"old column", "renamed column", "ana", false},
+		"a re-tagging":             {"old column", "re-tagged column", "ana", true},
 		"the same settings":        {"new", "new", "ana", false},
 		"an automatic rollback":    {"old", "new", "leader", false},
 		"before the feature level": {"", "new", "ana", false},

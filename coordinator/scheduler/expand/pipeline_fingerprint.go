@@ -4,6 +4,7 @@ import "cohort/coordinator/jobfile"
 
 // fingerprintOf returns the value of wire.ModelVersion.Fingerprint for a job file. It covers the settings that shape a model. It omits
 // hardware, and everything that changes without an edit of those settings: uploaded tables, and the exclusions of resolved items.
+// It also omits filters, because viewers see the fingerprint, and could guess a value that is a student's ID.
 func (b *builder) fingerprintOf(spec jobfile.Spec) string {
 	spec = spec.WithoutNamesFile()
 	shaping := jobfile.Spec{
@@ -21,9 +22,6 @@ func (b *builder) fingerprintOf(spec jobfile.Spec) string {
 	shaping.Data.Lookup.FileName = ""
 	shaping.Data.Exclude = nil
 	shaping.Data.Filter = nil
-	for _, f := range spec.Data.Filter { // viewers see the fingerprint, and could guess a value that is a student's ID
-		shaping.Data.Filter = append(shaping.Data.Filter, jobfile.FilterSpec{Column: f.Column})
-	}
 	shaping.Data.Shards = 0
 	if p := spec.Model.Predictor; p != nil {
 		shaping.Model.Predictor = &jobfile.PredictorSpec{Stage: p.Stage, Command: p.Command}

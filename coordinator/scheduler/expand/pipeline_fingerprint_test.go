@@ -45,6 +45,7 @@ func TestFingerprint_CoversOnlyTheSettingsThatShapeAModel(t *testing.T) {
 		"log":        {plain, "data: {events: " + upload("b") + ", events_name: monday.csv}", false},
 		"folds":      {plain + folds("c"), plain + folds("d"), false},
 		"lookup":     {lookup("c"), lookup("d"), false},
+		"filter":     {plain, data("filter: [{column: user_id, drop: [test-1]}]"), false},
 		"exclusions": {plain, data("exclude: [{item: q1, until: '2026-01-01T00:00:00Z'}]"), false},
 	} {
 		t.Run(name, func(t *testing.T) {
