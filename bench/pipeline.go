@@ -34,12 +34,12 @@ type PipelineBenchmark struct {
 }
 
 // pipelineFile is the benchmark's job file, without its model, data and train sections. The thresholds for data quality,
-// AUC and accuracy are off, so that the model of a difficult log is deployed too. They cost no time.
+// AUC, accuracy and improvement are off, so that the model of a difficult log is deployed too. They cost no time.
 const pipelineFile = `name: bench
 kind: pipeline
 validate: {completeness: 0, nulls: 1, duplicates: 1, min_class: 0}
 register: {model: bench, promote: true}
-gates: {auc: 0, accuracy: 0}
+gates: {auc: 0, accuracy: 0, improvement: 0}
 deploy: {replicas: 1}
 `
 

@@ -106,6 +106,18 @@ func TestPipelineBenchmark_TrainsTheGivenKind(t *testing.T) {
 	}
 }
 
+func TestPipelineBenchmark_DeploysAWeakModel(t *testing.T) {
+	var b PipelineBenchmark
+	b.Mapping = &Mapping{DataSection: "data: {events: /log.csv}\n"}
+	spec, err := jobfile.ParseSpec("job.yaml", b.jobFile())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if g := spec.Gates; g.AUC != 0 || g.Accuracy != 0 || g.Improvement != 0 {
+		t.Errorf("gates = %+v, want no threshold for the AUC, the accuracy or the improvement", g)
+	}
+}
+
 func TestFinishedStage_CountsDistinctWorkers(t *testing.T) {
 	s := finishedStage{TaskList: []finishedTask{{Node: "a"}, {Node: "b"}, {Node: "a"}, {}}}
 	if got := s.workers(); got != 2 {
